@@ -6,6 +6,7 @@ namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>JSON serialization of what a view holds; fields that are null are left out.</summary>
 [JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(SortedDictionary<string, bool>))]
 [JsonSerializable(typeof(AccessShape))]
 [JsonSerializable(typeof(MomentShape))]
 [JsonSerializable(typeof(MqttShape))]

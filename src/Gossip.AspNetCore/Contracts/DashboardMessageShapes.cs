@@ -15,6 +15,9 @@ internal sealed record MessagePageShape(
 internal sealed record MessageRowShape(
     string At, long Time, string Author, string? Subject, int? Bytes, string? Text, string? Type)
 {
+    /// <summary>The partition key.</summary>
+    public string? Key { get; init; }
+
     /// <summary>The latest value that the message deletes, or the delayed one that it ends.
     /// </summary>
     public string? DeletedKey { get; init; }

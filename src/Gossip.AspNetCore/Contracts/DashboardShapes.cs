@@ -69,4 +69,4 @@ internal sealed record TopicLagShape(string Did, long Behind);
 /// <summary>An entry as one line: the beginning of its first payload, null if that is no text.
 /// </summary>
 internal sealed record RecentEntryShape(
-    string Topic, string Author, long Time, int Payloads, string? Text);
+    string Topic, long Position, string Author, long Time, int Payloads, string? Text);

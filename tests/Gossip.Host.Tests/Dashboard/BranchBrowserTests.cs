@@ -140,14 +140,14 @@ public sealed class BranchBrowserTests(Browser browser) : IClassFixture<Browser>
             await app.SignInAsync("operator"), "Sec-Fetch-Site: cross-site"));
 
         await ClickAsync(page, "Show dead letters");
-        var rows = page.Locator("#letters li");
+        var rows = page.Locator("#letters li:not(.gone)");
         var status = page.Locator("#letters .status");
         await Expect(rows).ToHaveCountAsync(10);
         await Expect(rows.First).ToContainTextAsync(Error);
         await ClickAsync(page, "Next");
         await Expect(rows).ToHaveCountAsync(2);
         var texts = await rows.Locator("code").AllTextContentsAsync();
-        await ClickAsync(page, texts[0]);
+        await FollowAsync(page.Locator("#letters"), texts[0]);
         await Expect(page.Locator("#message pre")).ToHaveTextAsync(texts[0]);
         await page.Locator("#message form button").ClickAsync();
 
@@ -158,10 +158,13 @@ public sealed class BranchBrowserTests(Browser browser) : IClassFixture<Browser>
         Assert.Equal([texts[0]], _handled);
         await ClickAsync(page, "Discard all…");
         await ClickAsync(page, "Cancel");
-        await ClickAsync(page, "Discard…");
+        await rows.GetByText("Discard…").ClickAsync();
         await ClickAsync(page, "Discard");
+        await Expect(rows).ToHaveCountAsync(0);
+        await ClickAsync(page, "Previous");
         await Expect(rows).ToHaveCountAsync(10);
-        await ClickAsync(page, "Retry all");
+        await ClickAsync(page, "Retry all…");
+        await page.Locator("#question .needs").ClickAsync();
         await Expect(status).ToHaveTextAsync("Sent 10 messages back to the group.");
         await node.Groups.WaitUntilIdleAsync($"{topic}", "receipts");
         Assert.Equal(11, _handled.Count);
@@ -187,12 +190,13 @@ public sealed class BranchBrowserTests(Browser browser) : IClassFixture<Browser>
         await using var worker = await WorkAsync<string>(rig.Node, "news");
         await rig.Node.PublishAsync("news", "sale");
         var page = await browser.OpenAsync(rig.Server.Address);
-        await page.GetByLabel("Token").FillAsync(tokens["read"]);
-        await ClickAsync(page, "Sign in");
+        await SignInAsync(page, tokens["read"]);
 
         await ClickAsync(page, "Show dead letters");
 
-        await Expect(page.Locator("#letters button:visible")).ToHaveTextAsync(["Close", "sale"]);
+        await Expect(page.Locator("#letters button:visible")).ToHaveTextAsync(["Close"]);
+        await Expect(page.Locator("#letters code")).ToHaveTextAsync("sale");
+        await Expect(page.Locator("#letters .needs-admin")).ToBeVisibleAsync();
         new TokenFile(path).Remove("read");
         await Expect(page.Locator("#letters")).ToBeHiddenAsync();
     }

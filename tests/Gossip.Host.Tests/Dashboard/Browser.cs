@@ -54,6 +54,9 @@ public sealed class Browser : IAsyncLifetime
         _page = await _browser!.NewPageAsync(new()
         {
             ColorScheme = colors,
+
+            // The tests create their own certificates.
+            IgnoreHTTPSErrors = true,
             ViewportSize = new() { Width = 1280, Height = 1000 },
         });
         _page.SetDefaultTimeout(TimeoutMilliseconds);

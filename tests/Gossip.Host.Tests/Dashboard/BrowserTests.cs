@@ -80,15 +80,16 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
 
         cities.Network.Cut("oslo", "lima");
         await SaysAsync(page, "lima is unreachable.");
+        await Expect(page.Locator("#detail")).ToContainTextAsync("gossip peers remove lima:7700");
         cities.Network.Heal("oslo", "lima");
         await SaysAsync(page, "All 5 nodes are in sync.");
 
         await page.Locator("#network [aria-label^=turin]").PressAsync("Enter");
         await ClickAsync(page, "Sync now");
-        await Expect(page.Locator("#said")).ToHaveTextAsync("The nodes are in sync.");
+        await Expect(page.Locator("#said")).ToHaveTextAsync("The shared topics are in sync.");
         await ClickAsync(page, "Block…");
         await page.GetByLabel("Reason").FillAsync("too loud");
-        await page.Locator("#block").GetByText("Block", new() { Exact = true }).ClickAsync();
+        await page.GetByLabel("Reason").PressAsync("Enter");
         var turin = page.Locator("#nodes tr", new() { HasText = "turin" });
         await Expect(turin).ToContainTextAsync("blocked");
         await Expect(turin).ToContainTextAsync("too loud");
@@ -127,8 +128,11 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
 
         await SaysAsync(page, "This node is unreachable.");
         await Expect(page.Locator("#entries ol")).ToContainTextAsync("before");
+        await ClickAsync(page, "Show");
+        await Expect(page.Locator("#messages .status")).ToHaveTextAsync("The node is unreachable.");
         using var second = await GossipProcess.StartReadyAsync([.. node, new Uri(api).Authority]);
         await SaysAsync(page, "This node has no connected peers.");
+        await Expect(page.Locator(".message code")).ToHaveTextAsync("before");
         await page.GetByPlaceholder("Type a message").FillAsync("after");
         await ClickAsync(page, "Publish");
         await Expect(page.Locator("#entries ol")).ToContainTextAsync("after");
@@ -143,12 +147,12 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         var page = await browser.OpenAsync(rig.Server.Address);
         await SaysAsync(page, "This node requires a token.");
         await Expect(page.Locator("#topics .rows")).ToBeEmptyAsync();
-        await GiveAsync("gossip_wrong");
+        await SignInAsync(page, "gossip_wrong");
         await SaysAsync(page, "This token is not valid for this node.");
-        await GiveAsync(tokens["publish"]);
+        await SignInAsync(page, tokens["publish"]);
         await SaysAsync(page, "This token cannot view the dashboard.");
 
-        await GiveAsync(tokens["read"]);
+        await SignInAsync(page, tokens["read"]);
         await SaysAsync(page, "This node has no connected peers.");
         await Expect(page.Locator("#topics .rows")).ToContainTextAsync("news");
         await page.Locator("#network .me").PressAsync("Enter");
@@ -158,7 +162,7 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
 
         new TokenFile(path).Remove("read");
         await SaysAsync(page, "This token is not valid for this node.");
-        await GiveAsync(tokens["read,publish,admin"]);
+        await SignInAsync(page, tokens["read,publish,admin"]);
         await Expect(page.Locator(".chosen button.command")).ToHaveTextAsync("Sync now");
         await Expect(page.Locator("#entries form")).ToBeVisibleAsync();
 
@@ -177,17 +181,11 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         await rig.Node.PublishAsync("bills", "unpaid");
         new TokenFile(path).Remove("read-publish-admin");
         await SaysAsync(page, "This token is not valid for this node.");
-        await GiveAsync(limited);
+        await SignInAsync(page, limited);
         await SaysAsync(page, "This token shows 1 topic.");
         await Expect(page.Locator(".message code")).ToHaveTextAsync("unpaid");
         await Expect(page.Locator("#consumers table")).ToBeHiddenAsync();
         await Expect(page.Locator("#network")).ToBeHiddenAsync();
-
-        async Task GiveAsync(string token)
-        {
-            await page.GetByLabel("Token").FillAsync(token);
-            await ClickAsync(page, "Sign in");
-        }
     }
 
     [BrowserFact]

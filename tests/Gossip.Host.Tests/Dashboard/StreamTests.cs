@@ -94,7 +94,8 @@ public sealed class StreamTests : IDisposable
         }
 
         Assert.Equal(1, later.GetProperty("topics/news").GetProperty("position").GetInt64());
-        Assert.Equal("topic author time payloads text", Fields(later.GetProperty("entries/1")));
+        Assert.Equal(
+            "topic position author time payloads text", Fields(later.GetProperty("entries/1")));
         Assert.Equal("hello", later.GetProperty("entries/1").GetProperty("text").GetString());
         Assert.False(later.TryGetProperty("limits/Connections", out _));
 

@@ -14,7 +14,6 @@ internal sealed class MessageRoutes(GossipNode node)
     private const int TextBytesMax = 64 * 1024;
     private const int BinaryBytesMax = 4 * 1024;
     private const int HeadersMax = 100;
-    private const int HeaderLengthMax = 1000;
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -80,8 +79,8 @@ internal sealed class MessageRoutes(GossipNode node)
         var shown = Math.Min(payload.Data.Length, text is null ? BinaryBytesMax : TextBytesMax);
         var headers = payload.Headers.Take(HeadersMax).Select(header => new[]
         {
-            PayloadText.Shorten(header.Key, HeaderLengthMax),
-            PayloadText.Shorten(header.Value, HeaderLengthMax),
+            PayloadText.Shorten(header.Key, MessageRows.HeaderLengthMax),
+            PayloadText.Shorten(header.Value, MessageRows.HeaderLengthMax),
         });
         await context.Response.WriteAsJsonAsync(
             new MessageDetailShape(

@@ -7,6 +7,9 @@ namespace Gossip.AspNetCore.Api;
 /// <summary>Shortens a message to one line of the dashboard.</summary>
 internal static class MessageRows
 {
+    /// <summary>A key is a link to its search, so it is cut much later than a line.</summary>
+    public const int HeaderLengthMax = 1000;
+
     private const int LineBytesMax = 200;
 
     public static string Name(MessagePosition at) => $"{at.Position}.{at.Index}";
@@ -25,6 +28,9 @@ internal static class MessageRows
             Name(at), time, author, Shorten(subject), payload.Data.Length,
             PayloadText.Beginning(payload.Data.Span, LineBytesMax), Shorten(TypeOf(payload)))
         {
+            Key = HeaderOf(Buckets.KeyHeader) is { } key
+                ? PayloadText.Shorten(key, HeaderLengthMax)
+                : null,
             DeletedKey = HeaderOf(LatestHeaders.Deleted) == "true"
                 ? Shorten(HeaderOf(LatestHeaders.Key))
                 : null,

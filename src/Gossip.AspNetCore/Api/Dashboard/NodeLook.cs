@@ -35,6 +35,7 @@ internal sealed class NodeLook(
         {
             var shape = CarriedTopicShape.Of(topic) with { Hidden = _names.IsHidden(topic) };
             view.Set($"topics/{topic.Name}", shape, topic.Name.Value);
+            AddCarriersTo(view, topic);
         }
 
         foreach (var latest in node.LatestTopics)
@@ -97,6 +98,24 @@ internal sealed class NodeLook(
         events.AddTo(view);
         entries.AddTo(view);
         return view;
+    }
+
+    /// <summary>
+    /// Lists the connected peers that have a topic, each with whether it has been compared. It is a
+    /// value of its own, because the topic's value is sent again with every entry.
+    /// </summary>
+    private static void AddCarriersTo(DashboardView view, TopicStatus topic)
+    {
+        var carriers = new SortedDictionary<string, bool>(StringComparer.Ordinal);
+        foreach (var lag in topic.Lags)
+        {
+            carriers[lag.Did] = lag.ComparedAt > 0;
+        }
+
+        if (carriers.Count > 0)
+        {
+            view.Set($"carriers/{topic.Name}", carriers);
+        }
     }
 
     private void AddNamesTo(DashboardView view)

@@ -81,7 +81,7 @@ internal sealed class RecentEntries(GossipNode node)
     {
         var (header, payloads) = (delivered.Entry.Header, delivered.Entry.Payloads);
         return new(
-            topic.Value, $"{header.Log.Author}", header.Time, payloads.Length,
+            topic.Value, delivered.Position, $"{header.Log.Author}", header.Time, payloads.Length,
             payloads.IsEmpty ? null : PayloadText.Beginning(payloads[0].Data.Span, TextBytesMax));
     }
 }

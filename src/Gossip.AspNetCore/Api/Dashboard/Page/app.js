@@ -1,77 +1,91 @@
 // The page: follows the node, and draws what changed.
+import { address, go, onAddress, reveal } from './address.js';
 import { Browse } from './browse.js';
 import { Clients } from './clients.js';
 import { buttons } from './commands.js';
 import { Consumers } from './consumers.js';
-import { $, el, keyed, say, set, visible } from './dom.js';
+import { instances, nameOf } from './database.js';
+import { MessageDialog } from './detail.js';
+import { $, el, keyed, say, visible } from './dom.js';
 import { Entries } from './entries.js';
 import { events } from './events.js';
-import { follow, useToken } from './feed.js';
+import { follow, hasToken, useToken } from './feed.js';
 import { findings, verdict } from './findings.js';
+import { GroupDialog } from './group.js';
 import { lookAtLanes } from './lanes.js';
-import { deadLetters } from './letters.js';
+import { LettersDialog } from './letters.js';
 import { limits } from './limits.js';
+import { sayWithLinks, withIds } from './links.js';
 import { mark, remark } from './mark.js';
 import { Model } from './model.js';
 import { mqtt } from './mqtt.js';
 import { Nodes } from './nodes.js';
 import { Picture } from './picture.js';
 import { Sites } from './sites.js';
+import { Story } from './story.js';
+import './theme.js';
 import { Topics } from './topics.js';
 import { outboxes, recurring } from './upcoming.js';
 import { clock, compact, span } from './words.js';
 
 const model = new Model();
 const picture = new Picture($('#network'));
-const browse = new Browse($('#browse'));
-const showMessages = (topic) => {
-  browse.open(topic, 'messages');
-  $('#browse').scrollIntoView();
-};
-const topics = new Topics($('#topics'), showMessages);
-const sites = new Sites($('#sites'), showMessages);
-const consumers = new Consumers($('#consumers'));
-const clients = new Clients($('#clients'));
-const entries = new Entries($('#entries'));
-const nodes = new Nodes($('#nodes'), (id) => {
-  picture.select(id);
-  $('#network').scrollIntoView({ block: 'nearest' });
-});
+const topics = new Topics($('#topics'));
+
+/** A dialog that opens later lies on top, so their order matters. */
+const views = [
+  new Story($('#story'), $('#find')), new Sites($('#sites')), new Nodes($('#nodes')),
+  new Consumers($('#consumers')), new Entries($('#entries')), new Clients($('#clients')),
+  new Browse($('#browse')), new GroupDialog(), new LettersDialog(), new MessageDialog(),
+];
 
 function draw() {
   model.found = findings(model);
   headline(verdict(model.found, model));
   tellFindings(model.found.slice(1));
   numbers();
+  rights();
+  drawViews();
+  events($('#events'), model);
+  instances(model);
+  recurring($('#recurring'), model);
+  outboxes($('#outboxes'), model);
+  mqtt($('#mqtt'), model);
+  limits($('#limits'), model);
+}
+
+/** Draws all that depends on the address. */
+function drawViews() {
   const drawTopics = () => {
     picture.draw(model);
     topics.draw(model);
   };
-  lookAtLanes(model, topics.latest).then((isNews) => isNews && drawTopics());
+  lookAtLanes(model, !model.database && topics.latest).then((isNews) => isNews && drawTopics());
   drawTopics();
-  events($('#events'), model);
-  entries.draw(model);
-  sites.draw(model);
-  say($('#network-title'), `Connections of this node${model.sites.length ? ', without sites' : ''}`);
-  nodes.draw(model);
-  consumers.draw(model);
-  recurring($('#recurring'), model);
-  outboxes($('#outboxes'), model);
-  mqtt($('#mqtt'), model);
-  clients.draw(model);
-  deadLetters.draw(model);
-  browse.draw(model);
-  limits($('#limits'), model);
+  for (const view of views) view.draw(model);
 }
+
+function rights() {
+  const { admin, publish } = model.access;
+  const lacking = [
+    !admin && 'Retrying, discarding, pausing and other changes need a token with the scope admin.',
+    !publish && !model.database && 'Publishing needs the scope publish.',
+  ];
+  say($('#rights'), lacking.filter(Boolean).join(' '));
+  document.documentElement.classList.toggle('no-admin', !admin);
+}
+
+const here = () => (model.database ? nameOf(model.database) : model.name(model.node.did));
+const mode = () => (model.database ? 'database' : model.isLimited ? 'limited' : '');
 
 function headline({ state, title, detail, commands, target }) {
   remark($('#verdict .mark'), state);
   say($('h1'), title);
   const line = $('#detail');
   if (!line.children.length) line.append(el('span'), el('span', { class: 'commands' }));
-  say(line.firstChild, detail);
+  sayWithLinks(line.firstChild, withIds(detail));
   buttons(line.lastChild, commands, target, model);
-  const name = model.node ? ` · ${model.name(model.node.did)}` : '';
+  const name = model.node ? ` · ${here()}` : '';
   const sign = { needs: '■ ', recovering: '▲ ', away: '○ ' }[state] ?? '';
   document.title = visible(`${sign}${title}${name}`);
 }
@@ -83,7 +97,7 @@ function tellFindings(found) {
     (li, { level, title, detail, commands, target }) => {
       remark(li.children[0], level);
       say(li.children[1], title);
-      say(li.children[2], detail);
+      sayWithLinks(li.children[2], withIds(detail));
       buttons(li.children[3], commands, target, model);
     });
 }
@@ -92,7 +106,7 @@ function numbers() {
   const last = model.written.slice(-10);
   const seconds = last.reduce((sum, { from, to }) => sum + (to - from) / 1000, 0);
   const rate = last.reduce((sum, { entries }) => sum + entries, 0) / Math.max(1, seconds);
-  say($('#here'), model.name(model.node.did));
+  say($('#here'), here());
   say($('#rate'), rate < 10 ? rate.toFixed(1) : compact(rate));
   const { allPeers } = model;
   say($('#connected'), `${allPeers.filter(model.isConnected).length} of ${allPeers.length}`);
@@ -103,10 +117,10 @@ function numbers() {
 /** What stands below stays as it was last seen. */
 function lost() {
   model.lostAt ??= Date.now();
-  document.body.className = model.isLimited ? 'lost limited' : 'lost';
+  document.body.className = `lost ${mode()}`;
   headline({
     state: 'away',
-    title: 'This node is unreachable.',
+    title: `This ${model.database ? 'dashboard’s server' : 'node'} is unreachable.`,
     detail: `The connection was lost at ${clock(model.lostAt)}. `
       + (model.node ? 'The last known state is shown below. ' : '')
       + 'The page reconnects automatically.',
@@ -139,29 +153,31 @@ function refused({ error, message }) {
 follow({
   access: (rights) => (model.access = rights),
   changes(changes, isFirst) {
+    const isOpening = !model.node;
     model.change(changes, isFirst);
-    document.body.className = model.isLimited ? 'limited' : '';
-    $('#access').hidden = true;
+    document.body.className = mode();
     draw();
+    if (isOpening) reveal();
   },
   lost,
   refused,
 });
 
-$('#topics .internal').addEventListener('click', () => {
-  model.showsHidden = !model.showsHidden;
-  for (const section of [topics, consumers, browse]) section.draw(model);
+onAddress(() => model.found && !document.body.matches('.refused') && drawViews());
+
+$('#topics .internal').addEventListener('click',
+  () => go({ internal: address.internal ? '' : 'shown' }));
+
+$('nav').addEventListener('click', (event) => {
+  if (!event.target.hash || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  event.preventDefault();
+  go({ at: event.target.hash.split('=')[1] });
 });
 
 $('#access').addEventListener('submit', (event) => {
   event.preventDefault();
   useToken(event.target.elements.token.value);
-  event.target.reset();
 });
 
-const dark = matchMedia('(prefers-color-scheme: dark)');
-$('#theme').addEventListener('click', () => {
-  const root = document.documentElement;
-  const isDark = (root.dataset.theme ?? (dark.matches ? 'dark' : 'light')) === 'dark';
-  set(root, { 'data-theme': isDark ? 'light' : 'dark' });
-});
+$('#sign-out').hidden = !hasToken();
+$('#sign-out').addEventListener('click', () => useToken(''));

@@ -1,9 +1,11 @@
 // The dialog that shows one MQTT client. Administrators can disconnect it or delete its session.
-import { $, el, say } from './dom.js';
+import { AddressedDialog, ask } from './dialogs.js';
+import { $, pairs, say } from './dom.js';
 import { get, post } from './feed.js';
+import { Query } from './query.js';
 import { count, dateTime, span } from './words.js';
 
-const dialog = $('#client');
+const root = $('#client');
 
 const actions = {
   disconnect: {
@@ -54,59 +56,52 @@ const facts = ({ client, subscriptions }, model) => [
   ['subscriptions', subscriptionsOf(client, subscriptions)],
 ];
 
-class ClientDialog {
-  constructor() {
+/** The part `client` of the address is a query with the id, the user and the listener's topic. */
+export class ClientDialog {
+  dialog = new AddressedDialog(root, 'client');
+  query = new Query(() => this.draw(this.model));
+
+  constructor(changed) {
+    this.changed = changed;
     for (const name of Object.keys(actions))
-      $(`.${name}`, dialog).addEventListener('click', () => this.#run(name));
+      $(`.${name}`, root).addEventListener('click', () => this.#run(name));
   }
 
-  /** `client` has the id, the user and the listener's topic. */
-  async open(client, model, changed) {
-    Object.assign(this, { client, model, changed });
-    say($('h2', dialog), `Client ${client.id}`);
-    this.#show(null, 'Loading…');
-    dialog.showModal();
-    await this.#load(client, '');
-  }
-
-  /** After an action, the client can be gone, and its outcome is then all there is to say. */
-  async #load(client, outcome) {
-    const details = await get(`mqtt/client?${new URLSearchParams(client)}`)
-      .catch((failure) => ({ failure }));
-    if (client !== this.client) return;
-    this.#show(details.failure ? null : details, outcome || (details.failure?.message ?? ''));
-  }
-
-  #show(details, status) {
-    $('dl', dialog).replaceChildren(...(details ? facts(details, this.model) : [])
-      .flatMap(([name, value]) => [el('dt', {}, name), el('dd', {}, value)]));
-    $('footer', dialog).hidden = !details || !this.model.access.admin;
-    $('.disconnect', dialog).hidden = details?.client.state === 'absent';
-    say($('.status', dialog), status);
+  draw(model) {
+    this.model = model;
+    const { part, isNew } = this.dialog.follow();
+    if (isNew) {
+      this.query.forget();
+      Object.assign(this, { outcome: '', isBusy: false });
+    }
+    if (!part) return;
+    const client = (this.client = new URLSearchParams(part));
+    const { answer, failure } =
+      this.isBusy ? {} : this.query.get(part, null, () => get(`mqtt/client?${client}`));
+    say($('h2', root), `Client ${client.get('id')}`);
+    if (answer !== this.details) pairs($('dl', root), answer ? facts(answer, model) : []);
+    this.details = answer;
+    $('footer', root).hidden = !answer || !model.access.admin;
+    $('.disconnect', root).hidden = answer?.client.state === 'absent';
+    // After an action, the client can be gone, and its outcome is then all there is to say.
+    say($('.status', root), this.outcome || (failure?.message ?? (answer ? '' : 'Loading…')));
   }
 
   async #run(name) {
-    const { client } = this;
-    const action = actions[name];
-    if (!await confirm(action, client.id)) return;
-    this.#show(null, 'Waiting for the client’s node…');
-    const outcome = await post(`mqtt/client/${name}?${new URLSearchParams(client)}`).then(
-      (result) => action.outcome(result) + (result.reachedAllNodes ? '' : PARTIAL),
+    const { client, dialog: { shown } } = this;
+    const { button, question, effect, outcome } = actions[name];
+    if (!await ask({ title: question(client.get('id')), effect, button })) return;
+    this.#tell('Waiting for the client’s node…', true);
+    const text = await post(`mqtt/client/${name}?${client}`).then(
+      (result) => outcome(result) + (result.reachedAllNodes ? '' : PARTIAL),
       (failure) => failure.message);
     this.changed();
-    await this.#load(client, outcome);
+    if (shown === this.dialog.shown) this.#tell(text, false);
+  }
+
+  #tell(outcome, isBusy) {
+    Object.assign(this, { outcome, isBusy });
+    this.query.forget();
+    this.draw(this.model);
   }
 }
-
-function confirm({ button, question, effect }, id) {
-  const box = $('#end-client');
-  say($('h2', box), question(id));
-  say($('p', box), effect);
-  say($('.needs', box), button);
-  box.returnValue = '';
-  box.showModal();
-  return new Promise((answer) => box.addEventListener('close',
-    () => answer(box.returnValue === 'confirm'), { once: true }));
-}
-
-export const clientDialog = new ClientDialog();

@@ -1,8 +1,10 @@
 // The MQTT clients of all nodes, a page at a time. The node does the searching and the paging.
-import { clientDialog, nodeOf, waitingOf } from './client.js';
+import { Pager, address, filter, go } from './address.js';
+import { ClientDialog, nodeOf, waitingOf } from './client.js';
 import { $, el, keyed, say } from './dom.js';
 import { get } from './feed.js';
 import { mark, remark } from './mark.js';
+import { Query } from './query.js';
 import { count, dateTime, plural } from './words.js';
 
 const PAGE = 20;
@@ -20,60 +22,59 @@ async function readPage(query) {
 }
 
 export class Clients {
+  query = new Query(() => this.draw(this.model));
+  dialog = new ClientDialog(() => this.query.refresh());
+
   constructor(root) {
-    Object.assign(this, { root, starts: [''], topics: $('[name=topic]', root) });
-    const restart = () => this.#load(['']);
-    this.topics.addEventListener('change', restart);
-    $('[name=state]', root).addEventListener('change', restart);
-    $('input', root).addEventListener('input', () => {
-      clearTimeout(this.typing);
-      this.typing = setTimeout(restart, TYPING_PAUSE);
+    const restart = { 'clients-after': '' };
+    Object.assign(this, {
+      root,
+      topics: $('[name=topic]', root),
+      pager: new Pager(root, 'clients-after'),
+      state: filter($('[name=state]', root), 'state', restart),
+      search: filter($('input', root), 'clients', restart),
     });
-    $('.previous', root).addEventListener('click', () => this.#load(this.starts.slice(0, -1)));
-    $('.next', root).addEventListener('click', () => this.#load([...this.starts, this.next]));
-    setInterval(() => {
-      const isLive = !document.hidden && !document.body.matches('.lost, .refused');
-      if (isLive && !root.hidden && !this.request) this.#load(this.starts);
-    }, REFRESH);
+    this.topics.addEventListener('change', () => go({ listener: this.topics.value, ...restart }));
   }
 
   /** A token that is limited to topics cannot list clients. */
   draw(model) {
     this.model = model;
+    this.dialog.draw(model);
     const listeners = model.isLimited ? [] : model.all('mqtt/');
     keyed(this.topics, listeners, ({ topic }) => topic,
       ({ topic }) => el('option', { value: topic }, model.topicName(topic)));
     this.topics.hidden = listeners.length < 2;
     this.root.hidden = listeners.length === 0;
-    if (!this.root.hidden && this.topics.value !== this.topic) this.#load(['']);
+    if (!this.root.hidden) this.#list(address.listener ?? listeners[0].topic);
   }
 
-  /** `starts` has the place at which each page begins, up to the wanted one. */
-  async #load(starts) {
-    const { root } = this;
-    const [search, state] = [$('input', root).value, $('[name=state]', root).value];
-    this.topic = this.topics.value;
-    const query = new URLSearchParams(
-      { topic: this.topic, search, ...state && { state }, next: starts.at(-1), limit: PAGE });
-    const request = (this.request = readPage(query));
-    const { clients = [], total, next, failure } = await request.catch((failure) => ({ failure }));
-    if (request !== this.request) return;
-    this.request = null;
-    if (!failure && !clients.length && starts.length > 1) return this.#load(starts.slice(0, -1));
-    Object.assign(this, { starts, next });
-    keyed($('tbody', root), clients, ({ id, user }) => JSON.stringify([id, user]),
-      (client) => this.#row(client), (row, client) => this.#fill(row, client));
+  #list(topic) {
+    const { root, pager } = this;
+    const [search, state] = [this.search(), this.state()];
+    if (this.topics.value !== topic) this.topics.value = topic;
+    const list = { topic, search, ...state && { state } };
+    const query = new URLSearchParams({ ...list, next: pager.start, limit: PAGE });
+    const { answer, failure } = this.query.get(
+      `${query}`, Math.floor(this.model.heardAt / REFRESH), async (isWanted) => {
+        if (search) await new Promise((done) => setTimeout(done, TYPING_PAUSE));
+        return isWanted() && readPage(query);
+      });
+    if (!answer && !failure) return;
+    const { clients = [], total, next } = answer ?? {};
+    if (answer && !clients.length && pager.start)
+      return go({ 'clients-after': pager.previous }, { replace: true });
+    keyed($('tbody', root), clients, ({ id, user }) => JSON.stringify([id, user, topic]),
+      (client) => this.#row(client, topic), (row, client) => this.#fill(row, client));
     $('table', root).hidden = !clients.length;
-    $('.previous', root).disabled = starts.length < 2;
-    $('.next', root).disabled = !next;
+    pager.show(JSON.stringify(list), next);
     const noun = search || state ? 'matching client' : 'client';
     say($('.summary', root), failure ? '' : `${plural(total, noun)} on all nodes`);
     say($('.status', root), failure?.message ?? (clients.length ? '' : 'No clients were found.'));
   }
 
-  #row({ id, user }) {
-    const open = () => clientDialog.open(
-      { id, user, topic: this.topic }, this.model, () => this.#load(this.starts));
+  #row({ id, user }, topic) {
+    const open = () => go({ client: `${new URLSearchParams({ id, user, topic })}` });
     return el('tr', {},
       el('th', { scope: 'row' }, mark('well'), el('button', { class: 'quiet', onclick: open }, id)),
       ...['wide', null, 'wide', 'wide', 'wide', 'number wide', 'number']

@@ -1,7 +1,9 @@
 // What can be done about a node or a consumer. Each asks the API, as the command line does.
+import { go } from './address.js';
+import { ask } from './dialogs.js';
 import { post } from './feed.js';
 import { $, el, keyed, say } from './dom.js';
-import { deadLetters } from './letters.js';
+import { toGroup, toLetters } from './links.js';
 import { discard, download, republish } from './withdrawn.js';
 import { plural } from './words.js';
 
@@ -10,18 +12,16 @@ const resume = ({ topic, name }, query = '') => post(
   `topics/${encodeURIComponent(topic)}/actors/${encodeURIComponent(name)}/resume${query}`);
 
 /** These change nothing, so everybody gets them. */
-const VIEWS = ['letters', 'export'];
+const VIEWS = ['group', 'letters', 'export'];
 
 const commands = {
-  letters: ['Show dead letters', async (group, name, model) => {
-    deadLetters.open(group, model);
-    return '';
-  }],
+  group: ['Show the group', async (group) => go(toGroup(group))],
+  letters: ['Show dead letters', async (group) => go(toLetters(group))],
   sync: ['Sync now', async (peer) => {
     const { results } = await post('sync', peer?.did && JSON.stringify({ peer: peer.did }));
     const sum = (field) => results.reduce((all, result) => all + result[field], 0);
     return !results.length ? 'No peer is connected.'
-      : results.every((result) => result.equal) ? 'The nodes are in sync.'
+      : results.every((result) => result.equal) ? 'The shared topics are in sync.'
       : `Sent ${plural(sum('sent'), 'entry', 'entries')} and received ${sum('received')}.`;
   }],
   pardon: ['Pardon', async (peer, name) => {
@@ -29,9 +29,14 @@ const commands = {
     return `The penalties of ${name} were cleared.`;
   }],
   block: ['Block…', async (peer, name) => {
-    const reason = await askReason(name);
-    if (reason === null) return '';
-    await judge(peer, 'block', JSON.stringify({ reason: reason || 'no reason given' }));
+    const reason = await ask({
+      title: `Block ${name}?`,
+      effect: 'This node refuses the peer until you unblock it, even after a restart.',
+      button: 'Block',
+      field: 'Reason',
+    });
+    if (!reason) return '';
+    await judge(peer, 'block', JSON.stringify({ reason: reason.text || 'no reason given' }));
     return `${name} is blocked.`;
   }],
   unblock: ['Unblock', async (peer, name) => {
@@ -62,22 +67,30 @@ export const about = (peer) => !peer.did ? [] : [
   peer.reputation.standing === 'blocked' ? 'unblock' : 'block',
 ];
 
+/** An actor that cannot start has no entry to skip. */
+export const remediesOf = ({ parkedAt }) => (parkedAt ? ['retry', 'skip'] : ['retry']);
+
 /** Shows a button for each command that the viewer may use. */
 export function buttons(box, ids, target, model) {
   box.target = target;
   const allowed = (ids ?? []).filter((id) => model.access.admin || VIEWS.includes(id));
   keyed(box, allowed, (id) => id, (id) => el('button', {
     class: 'command',
-    onclick: (event) => run(event.target, () =>
+    onclick: (event) => run(event, () =>
       commands[id][1](box.target, box.target?.did && model.name(box.target.did), model)),
   }, commands[id][0]));
 }
 
-/** Runs an action of a button, and tells how it ended. */
-export async function run(button, action) {
-  button.disabled = true;
-  tell(await action().catch((failure) => failure.message));
-  button.disabled = false;
+/**
+ * Runs the action of a button, and reports how it ended. The second half of a double click is
+ * ignored, because the button may mean something else by then. Disabling it would lose the focus.
+ */
+export async function run({ detail, submitter, currentTarget }, action, report = tell) {
+  const button = submitter ?? currentTarget;
+  if (detail > 1 || button.ariaBusy || button.ariaDisabled) return;
+  button.ariaBusy = 'true';
+  report(await action().catch((failure) => failure.message) ?? '');
+  button.ariaBusy = null;
 }
 
 let hide;
@@ -88,14 +101,4 @@ function tell(text) {
   said.hidden = !text;
   clearTimeout(hide);
   hide = setTimeout(() => (said.hidden = true), 6000);
-}
-
-function askReason(name) {
-  const dialog = $('#block');
-  say($('h2', dialog), `Block ${name}?`);
-  $('form', dialog).reset();
-  dialog.returnValue = '';
-  dialog.showModal();
-  return new Promise((answer) => dialog.addEventListener('close', () =>
-    answer(dialog.returnValue === 'block' ? $('input', dialog).value : null), { once: true }));
 }

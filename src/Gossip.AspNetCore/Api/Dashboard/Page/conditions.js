@@ -1,4 +1,5 @@
-// How the page shows the condition of a topic on this node, unless it is current.
+// How the page shows the condition of a topic on this node, unless it is current, and the state
+// of a topic actor.
 const conditions = {
   'waiting-for-policy': { level: 'needs', word: 'no access yet', phrase: 'has no access to' },
   'catching-up': { level: 'recovering', word: 'catching up', phrase: 'is catching up on' },
@@ -7,3 +8,6 @@ const conditions = {
 };
 
 export const conditionOf = (topic) => conditions[topic.condition];
+
+export const levelOf = (actor) =>
+  ({ parked: 'needs', restarting: 'recovering' }[actor.state] ?? 'well');

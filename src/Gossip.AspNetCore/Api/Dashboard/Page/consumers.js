@@ -1,5 +1,8 @@
 // Subscriptions, other readers, groups and topic actors with their lag, those in trouble first.
+import { expanded, link } from './address.js';
+import { levelOf } from './conditions.js';
 import { $, el, keyed, say } from './dom.js';
+import { between, sayWithLinks, toBrowse, toGroup, toLetters, withIds } from './links.js';
 import { mark, remark } from './mark.js';
 import { compact, count, list, plural, span } from './words.js';
 
@@ -27,24 +30,30 @@ const ofSubscription = ({ topic, name, reader, blockedAt }) => ({
 });
 
 function ofGroup(group, model) {
-  const { topic, name, workers, problems, deadLetters, lostEntries, duplicates } = group;
-  const names = workers.map(({ name, node }) => (name === node ? model.name(node) : name));
+  const { topic, name, workers, workersUnknown, paused, problems, failingMessages } = group;
+  const { deadLetters, lostEntries, duplicates } = group;
+  const names = workers.map((worker) =>
+    model.workerName(worker) + (worker.state === 'paused' && !paused ? ' (paused)' : ''));
   return {
     kind: 'group', topic, name,
-    level: problems.length || deadLetters ? 'needs' : workers.length ? 'well' : 'away',
-    state: [
-      workers.length ? `${plural(workers.length, 'worker')}: ${list(names)}` : 'no workers',
-      deadLetters && plural(deadLetters, 'dead letter'),
+    level: problems.length || deadLetters ? 'needs' : failingMessages || paused ? 'recovering'
+      : workers.length ? 'well' : 'away',
+    state: between('; ', [
+      paused && 'paused',
+      workers.length ? `${plural(workers.length, 'worker')}: ${list(names)}`
+        : workersUnknown ? 'workers unknown' : 'no workers',
+      failingMessages && [toGroup(group), plural(failingMessages, 'failing message')],
+      deadLetters && [toLetters(group), plural(deadLetters, 'dead letter')],
       lostEntries && plural(lostEntries, 'lost entry', 'lost entries'),
       duplicates && plural(duplicates, 'duplicate'),
-    ].filter(Boolean).join('; '),
+    ]),
     note: problems.join(' '),
   };
 }
 
 const ofActor = (actor, model) => ({
   kind: model.kindOf(actor), topic: actor.topic, name: actor.name,
-  level: { parked: 'needs', restarting: 'recovering' }[actor.state] ?? 'well',
+  level: levelOf(actor),
   state: actor.parkedAt ? `parked at position ${actor.parkedAt}` : actor.state,
   note: actor.state === 'parked' ? actor.lastError : '',
 });
@@ -55,48 +64,47 @@ const size = ({ lag = 0 }) => Math.floor(Math.log10(Math.max(1, lag)));
 export class Consumers {
   constructor(root) {
     this.root = root;
-    $('.more', root).addEventListener('click', () => {
-      this.all = !this.all;
-      this.draw(this.model);
-    });
+    $('.more', root).addEventListener('click', () => expanded.flip('consumers'));
   }
 
   draw(model) {
-    this.model = model;
+    const all = expanded.has('consumers');
     const rows = [
       ...model.all('subscriptions/').map(withLag(ofSubscription)),
       ...model.all('readers/').map(withLag(ofReader)),
       ...model.all('groups/').map(withLag((group) => ofGroup(group, model))),
       ...model.all('actors/').map(withLag((actor) => ofActor(actor, model))),
-    ].filter(({ topic, level }) => level === 'needs' || model.isListed(topic));
+    ].filter(({ topic, level }) => level === 'needs' || model.isListed(topic))
+      .filter(({ kind }) => kind === 'group' || !model.database);
     rows.sort((a, b) => (b.level === 'needs') - (a.level === 'needs') || size(b) - size(a)
       || a.topic.localeCompare(b.topic) || a.name.localeCompare(b.name));
     $('table', this.root).hidden = !rows.length;
     $('.nothing', this.root).hidden = rows.length > 0;
     const more = $('.more', this.root);
     more.hidden = rows.length <= FIRST;
-    say(more, this.all ? 'Show fewer'
+    say(more, all ? 'Show fewer'
       : `Show ${Math.min(MOST, rows.length)} of ${count(rows.length)}`);
-    say($('.summary', this.root), this.all && rows.length > MOST
+    say($('.summary', this.root), all && rows.length > MOST
       ? `${MOST} of ${count(rows.length)}` : '');
-    keyed($('tbody', this.root), rows.slice(0, this.all ? MOST : FIRST),
+    keyed($('tbody', this.root), rows.slice(0, all ? MOST : FIRST),
       ({ kind, topic, name, id }) => JSON.stringify([kind, topic, name, id]), make,
       (tr, row) => update(tr, row, model));
   }
 }
 
 const make = ({ kind, topic, name }) => el('tr', {},
-  el('th', { scope: 'row' }, mark('well'), el('span', {}, name)),
+  el('th', { scope: 'row' }, mark('well'),
+    kind === 'group' ? link(toGroup({ topic, name }), name) : el('span', {}, name)),
   el('td', { class: 'kind' }, kind), el('td', { class: 'of', title: topic }),
   el('td', { class: 'state' }, el('span'), el('small')),
   el('td', { class: 'number' }, el('span'), el('small')));
 
 function update(tr, { topic, level, state, note, lag, seconds, isEstimate }, model) {
   const [name, , of, how, number] = tr.children;
-  say(of, model.topicName(topic));
+  sayWithLinks(of, [[toBrowse(topic), model.topicName(topic)]]);
   remark(name.firstChild, level);
-  say(how.firstChild, state);
-  say(how.lastChild, model.readable(note ?? ''));
+  sayWithLinks(how.firstChild, Array.isArray(state) ? state : [state]);
+  sayWithLinks(how.lastChild, withIds(model.readable(note ?? '')));
   say(number.firstChild, lag === undefined ? 'unknown' : `${isEstimate ? '~' : ''}${compact(lag)}`);
   say(number.lastChild, lag ? ` oldest ${span(seconds * 1000)}` : '');
 }

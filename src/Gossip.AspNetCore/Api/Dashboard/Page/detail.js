@@ -1,40 +1,51 @@
 // The dialog that shows one message with its headers.
-import { $, el, say } from './dom.js';
+import { link } from './address.js';
+import { AddressedDialog } from './dialogs.js';
+import { $, pairs, say } from './dom.js';
 import { get } from './feed.js';
-import { formatJson, hexDump } from './payload.js';
+import { keyLink, toFind, topicAnd, topicPath } from './links.js';
+import { showBody } from './payload.js';
+import { Query } from './query.js';
 import { count, dateTime, plural } from './words.js';
 
-const dialog = $('#message');
-let latest;
+const root = $('#message');
 
-const pairs = (list, rows) => list.replaceChildren(
-  ...rows.flatMap(([name, value]) => [el('dt', {}, name), el('dd', {}, value)]));
+/** The headers whose values the search finds. */
+const FOUND = ['partition-key', 'message-id', 'dead-letter-id', 'dead-letter-message-id'];
 
-export async function showMessage(topic, at, model) {
-  say($('h2', dialog), `Message ${at} of ${model.topicName(topic)}`);
-  say($('.status', dialog), 'Loading…');
-  $('.content', dialog).hidden = true;
-  dialog.showModal();
-  const request = (latest = get(`dashboard/topics/${encodeURIComponent(topic)}/messages/${at}`));
-  const message = await request.catch((failure) => ({ failure }));
-  if (request !== latest) return;
-  if (message.failure) return say($('.status', dialog), message.failure.message);
-  const { id, time, author, bytes, shown, headers, headerCount, text, base64 } = message;
-  pairs($('.facts', dialog), [
+export class MessageDialog {
+  dialog = new AddressedDialog(root, 'message');
+  query = new Query(() => this.draw(this.model));
+
+  draw(model) {
+    this.model = model;
+    const { part, isNew } = this.dialog.follow();
+    if (isNew) this.query.forget();
+    if (!part) return;
+    const [topic, at] = topicAnd(part);
+    const { answer, failure } = this.query.get(part, null,
+      () => get(`dashboard/${topicPath(topic)}/messages/${encodeURIComponent(at)}`));
+    say($('h2', root), `Message ${at} of ${model.topicName(topic)}`);
+    $('.content', root).hidden = !answer;
+    if (!answer) say($('.status', root), failure?.message ?? 'Loading…');
+    else if (answer !== this.message) show(answer, model);
+    this.message = answer;
+  }
+}
+
+function show({ id, time, author, bytes, shown, headers, headerCount, text, base64 }, model) {
+  pairs($('.facts', root), [
     ['published', `${dateTime(time)}.${String(Math.abs(time % 1000)).padStart(3, '0')}`],
     ['author', `${model.name(author)} (${author})`],
-    ['id', id],
+    ['id', link(toFind(id), id)],
   ]);
-  pairs($('.headers', dialog), headers);
-  say($('.of-headers', dialog), !headerCount ? 'none'
+  pairs($('.headers', root),
+    headers.map(([name, value]) => [name, FOUND.includes(name) ? keyLink(value) : value]));
+  say($('.of-headers', root), !headerCount ? 'none'
     : headerCount > headers.length ? `the first ${headers.length} of ${count(headerCount)}` : '');
-  const json = text && shown === bytes ? formatJson(text) : null;
-  say($('pre', dialog), json ?? text ?? hexDump(base64, innerWidth < 720 ? 8 : 16));
-  $('pre', dialog).className = base64 ? 'hex' : '';
-  say($('.of-body', dialog), `${json ? 'JSON' : base64 ? 'binary' : 'text'}, ${
-    shown < bytes ? `the first ${count(shown)} of ` : ''}${plural(bytes, 'byte')}`);
+  const format = showBody($('pre', root), text, base64);
+  say($('.of-body', root),
+    `${format}, ${shown < bytes ? `the first ${count(shown)} of ` : ''}${plural(bytes, 'byte')}`);
   const isCut = shown < bytes || headerCount > headers.length;
-  say($('.status', dialog),
-    isCut ? `The whole message is at GET /entries/${id.split(':')[0]}` : '');
-  $('.content', dialog).hidden = false;
+  say($('.status', root), isCut ? `The whole message is at GET /entries/${id.split(':')[0]}` : '');
 }

@@ -37,20 +37,31 @@ export function say(node, text) {
   if (node.textContent !== shown) node.textContent = shown;
 }
 
+/** Fills a description list with names and values. */
+export const pairs = (list, rows) => list.replaceChildren(
+  ...rows.flatMap(([name, value]) => [el('dt', {}, name), el('dd', {}, value)]));
+
 /** One child per item, kept between updates, so that focus, selection and scroll stay. */
 export function keyed(parent, items, keyOf, make, update) {
-  const old = (parent.byKey ??= new Map());
-  const now = new Map();
+  const old = parent.byKey ?? new Map();
+  const wanted = new Map([...items].map((item) => [keyOf(item), item]));
+  const focused = parent.contains(document.activeElement) && document.activeElement;
+  for (const [key, child] of old) if (!wanted.has(key)) child.remove();
+  parent.byKey = new Map();
   let place = parent.firstChild;
-  for (const item of items) {
-    const key = keyOf(item);
+  for (const [key, item] of wanted) {
     const child = old.get(key) ?? make(item);
-    old.delete(key);
-    now.set(key, child);
+    parent.byKey.set(key, child);
     update?.(child, item);
     if (child === place) place = place.nextSibling;
     else parent.insertBefore(child, place);
   }
-  for (const child of old.values()) child.remove();
-  parent.byKey = now;
+  if (focused && focused !== document.activeElement) refocus(focused, parent);
+}
+
+/** An element loses the focus when it moves. If it is gone, the Tab key continues nearby. */
+function refocus(focused, parent) {
+  const heir = focused.isConnected ? focused : parent.closest('dialog, section');
+  if (heir !== focused) heir?.setAttribute('tabindex', '-1');
+  heir?.focus({ preventScroll: true });
 }

@@ -1,7 +1,9 @@
-// The newest entries; they hold still under a pointer. And a line to publish one.
+// A sample of the newest entries; they hold still under a pointer. And a line to publish one.
+import { link } from './address.js';
 import { run } from './commands.js';
 import { $, el, keyed, say, set } from './dom.js';
 import { post } from './feed.js';
+import { toMessage } from './links.js';
 import { clock } from './words.js';
 
 const TOPICS = 200;
@@ -19,7 +21,7 @@ export class Entries {
     $('form', root).addEventListener('submit', (event) => {
       event.preventDefault();
       const { topic, text } = event.target.elements;
-      if (text.value) run($('button', event.target), () => this.#publish(topic.value, text));
+      if (text.value) run(event, () => this.#publish(topic.value, text));
     });
   }
 
@@ -35,21 +37,29 @@ export class Entries {
     const isLatest = ({ name }) => model.values.has(`latest/${name}`);
     const topics = model.userTopics.filter((topic) => !topic.readOnly)
       .sort((a, b) => isLatest(a) - isLatest(b));
-    form.hidden = !model.access.publish || !topics.length;
+    form.hidden = !model.access.publish || Boolean(model.database) || !topics.length;
     keyed($('select', form), topics.slice(0, TOPICS), (topic) => topic.name,
       (topic) => el('option', { value: topic.name }),
       (option, { name }) => say(option,
         name.includes('@') ? model.topicName(name) : `${name} (public)`));
     if (this.held || this.list.matches(':hover')) return;
-    keyed(this.list, model.latest('entries/'), (entry) => entry.number, (entry) => el('li', {},
+    const entries = model.latest('entries/');
+    keyed(this.list, entries, (entry) => entry.number, (entry) => el('li', {},
       el('time', {}, clock(entry.time)),
       el('span', { class: 'name', title: entry.topic }, model.topicName(entry.topic)),
       el('span', { class: 'who' }, model.name(entry.author)),
-      el('code', {}, textOf(entry))));
+      el('code', {}, entry.payloads
+        ? link(toMessage(entry.topic, `${entry.position}.0`), textOf(entry)) : 'no messages'),
+      followsGap(entry, entries)
+        ? el('small', {}, 'Entries before this one are left out.') : null));
   }
 }
 
+function followsGap({ number, topic, position }, entries) {
+  const before = entries.find((other) => other.topic === topic && other.number < number);
+  return before && position > before.position + 1;
+}
+
 function textOf({ payloads, text }) {
-  if (!payloads) return 'no messages';
   return `${text ?? 'binary'}${payloads > 1 ? `  and ${payloads - 1} more` : ''}`;
 }

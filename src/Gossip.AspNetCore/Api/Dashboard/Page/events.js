@@ -9,6 +9,9 @@ const SHOWN = 8;
 const [SHORTEST, LONGEST] = [30_000, 300_000];
 const TICKS = [10, 20, 30, 60, 120, 180, 240].map((seconds) => seconds * 1000);
 
+/** In pixels: room for a label such as "2 min ago". */
+const TICK_WIDTH = 76;
+
 const says = {
   'peer-added': ['well', (e, who) => `${who} connected`],
   'peer-removed': ['away', (e, who) => `${who} disconnected: ${e.reason}`],
@@ -35,8 +38,13 @@ export function events(root, model) {
   const x = (time) => ((time - now + reach) / reach) * width;
   bars($('.bars', chart), model.written, x);
   absences($('.spans', chart), model, x, width);
-  const fits = (ago) => ago < 0.95 * reach && ago > reach / 8;
-  keyed($('.ticks', chart), TICKS.filter(fits), (ago) => ago,
+  const ticks = [];
+  for (const ago of TICKS) {
+    const place = x(now - ago);
+    const taken = ticks.length ? x(now - ticks.at(-1)) : width + TICK_WIDTH / 2;
+    if (place >= TICK_WIDTH / 2 && taken - place >= TICK_WIDTH) ticks.push(ago);
+  }
+  keyed($('.ticks', chart), ticks, (ago) => ago,
     (ago) => svg('text', { y: 76, 'text-anchor': 'middle' }, `${span(ago)} ago`),
     (tick, ago) => set(tick, { x: x(now - ago).toFixed(1) }));
   const told = together(model.latest('events/')).slice(0, SHOWN);

@@ -15,6 +15,9 @@ const headers = () => {
 
 const SIGNED_OUT = { error: 'signed-out', message: 'Reload the page to sign in again.' };
 
+/** A header cannot carry other characters, so the browser would not even send the request. */
+const isSendable = (token) => /^[ -~]*$/.test(token ?? '');
+
 /** An application that embeds the node refuses in its own way, often with a sign-in redirect. */
 const isRefused = (answer) =>
   answer.type === 'opaqueredirect' || [401, 403].includes(answer.status);
@@ -24,28 +27,27 @@ async function refusalOf(answer) {
   return said?.error && said.message ? said : SIGNED_OUT;
 }
 
-let tokenGiven = () => {};
+export const hasToken = () => Boolean(sessionStorage.getItem(TOKEN));
 
+/** An empty token signs out. The reload keeps the address, and drops all that the last user saw. */
 export function useToken(token) {
   sessionStorage.setItem(TOKEN, token.trim());
-  tokenGiven();
+  location.reload();
 }
 
 /**
- * Follows the node for ever. The handlers are: changes(values, isFirst), access(rights), lost(),
- * refused({ error, message }). A hidden page holds no connection.
+ * Follows the node until it refuses. The handlers are: changes(values, isFirst), access(rights),
+ * lost(), refused({ error, message }). A hidden page holds no connection.
  */
 export async function follow(on) {
+  if (!isSendable(sessionStorage.getItem(TOKEN))) return on.refused({ error: 'token-unknown' });
   for (;;) {
     if (document.hidden)
       await new Promise((shown) =>
         document.addEventListener('visibilitychange', shown, { once: true }));
     const { refusal, isOver } = await read(on).catch(() => ({}));
-    if (refusal) {
-      const given = new Promise((resolve) => (tokenGiven = resolve));
-      on.refused(refusal);
-      await given;
-    } else if (!document.hidden) {
+    if (refusal) return on.refused(refusal);
+    if (!document.hidden) {
       if (!isOver) on.lost();
       await sleep(RETRY);
     }
@@ -102,21 +104,26 @@ async function* chunks(body) {
   }
 }
 
-export const get = (path) => ask('GET', path);
+export const get = (path, signal) => ask(path, { signal });
 
 /** Sends a command; returns the node's answer, or throws its sentence for people. */
-export const post = (path, body) => ask('POST', path, body);
+export const post = (path, body) => ask(path, { method: 'POST', body });
 
-async function ask(method, path, body) {
+/** A failure is transient if the same request may succeed later. */
+const failure = (message, isTransient) => Object.assign(new Error(message), { isTransient });
+
+async function ask(path, options) {
   // The browser would resolve such a segment, and send the request to another route.
   const unusable = path.split('?')[0].split('/').find((part) => ['', '.', '..'].includes(part));
   if (unusable !== undefined)
     throw new Error(`The name or key '${unusable}' cannot be used in a URL.`);
-  const options = { method, headers: headers(), body, redirect: 'manual' };
-  const answer = await fetch(new URL(path, API), options)
-    .catch(() => { throw new Error('The node is unreachable.'); });
+  const unreachable = () => { throw failure('The node is unreachable.', true); };
+  const answer = await fetch(
+    new URL(path, API), { ...options, headers: headers(), redirect: 'manual' }).catch(unreachable);
   if (isRefused(answer)) throw new Error((await refusalOf(answer)).message);
-  const said = await answer.json();
-  if (!answer.ok) throw new Error(said.message);
-  return said;
+  if (answer.ok) return answer.json().catch(unreachable);
+  // A proxy can answer with a page of its own.
+  const said = await answer.json().catch(() => null);
+  throw failure(said?.message ?? `The request failed with status ${answer.status}.`,
+    answer.status >= 500 || answer.status === 429);
 }

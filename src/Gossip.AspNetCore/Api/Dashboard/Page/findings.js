@@ -1,8 +1,9 @@
 // What is wrong, in sentences, as a pure function of the model. A finding either recovers
 // automatically or needs attention. `commands` name what can be done about it: see commands.js.
 import { conditionOf } from './conditions.js';
+import { notes, summary } from './database.js';
 import { problems } from './problems.js';
-import { count, list, plural, span } from './words.js';
+import { causeOf, count, list, plural, span, waitingOf } from './words.js';
 
 const LONG = 10 * 60_000;
 const MANY = 20;
@@ -13,12 +14,15 @@ const UNSENT_SECONDS_MIN = 5;
 /** A node that is down comes before the problems of consumers, which it may have caused. */
 export function findings(model) {
   const rank = ({ key, level }) => (key === 'silent' ? 0 : level === 'needs' ? 1 : 2);
+  const byRank = (a, b) => rank(a) - rank(b);
+  if (model.database)
+    return [...problems(model), ...firstGroups(model), ...notes(model)].sort(byRank);
   const others = [
     ...unfit(model), ...problems(model),
     ...twins(model), ...firstGroups(model), ...judged(model),
     ...apart(model), ...behind(model), ...blocked(model), ...clock(model), ...unsent(model),
   ];
-  return [...unready(model), ...others.sort((a, b) => rank(a) - rank(b))];
+  return [...unready(model), ...others.sort(byRank)];
 }
 
 /** Messages are briefly unsent while they travel, also on a connected site. */
@@ -64,24 +68,55 @@ function unfit(model) {
   });
 }
 
-const groups = (model) => model.all('groups/')
-  .filter(({ problems, deadLetters }) => problems.length || deadLetters)
-  .map(({ topic, name, problems, deadLetters, deadLetterTopic }) => ({
-    level: 'needs',
-    key: `group ${topic} ${name}`,
-    title: `Consumer group ${name} has ${
-      problems.length ? 'a problem' : plural(deadLetters, 'dead letter')}.`,
-    detail: model.readable(problems.join(' '))
-      || `It has given up on messages of ${model.topicName(topic)}.`,
-    commands: deadLetters ? ['letters'] : [],
-    target: { topic, name, deadLetterTopic },
-  }));
+const groups = (model) => model.all('groups/').flatMap((group) => {
+  const found = troubleOf(group, model);
+  const hasOnlyLetters = found?.isAboutLetters && !group.failingMessages;
+  return !found ? [] : {
+    ...found,
+    key: `group ${group.topic} ${group.name}`,
+    title: `Consumer group ${group.name} ${found.phrase}.`,
+    commands: [...hasOnlyLetters ? [] : ['group'], ...group.deadLetters ? ['letters'] : []],
+    target: group,
+  };
+}).sort((a, b) => (b.level === 'needs') - (a.level === 'needs'));
+
+/** The worst state of a group is its title, and the others follow in sentences. */
+function troubleOf(group, model) {
+  const { problems, notices = [], deadLetters, failingMessages, workers, paused } = group;
+  const topic = model.topicName(group.topic);
+  const all = [
+    problems.length
+      && { level: 'needs', phrase: 'has a problem', detail: model.readable(problems.join(' ')) },
+    deadLetters && {
+      level: 'needs',
+      phrase: `has ${plural(deadLetters, 'dead letter')}`,
+      detail: `It has given up on messages of ${topic}.`,
+      isAboutLetters: true,
+    },
+    notices.length && {
+      phrase: paused ? 'is paused' : workers.length ? 'has paused workers' : 'has no worker',
+      detail: [
+        group.lagMessages && `It has ${waitingOf(group)} of ${topic}.`, ...notices.map(causeOf),
+      ].filter(Boolean).join(' '),
+    },
+    failingMessages && {
+      phrase: `has ${plural(failingMessages, 'failing message')}`,
+      detail: `Later messages of ${topic} with the same keys wait.`,
+    },
+  ].filter(Boolean);
+  const [worst, ...others] = all;
+  return worst && {
+    level: 'recovering',
+    ...worst,
+    detail: [worst.detail, ...others.map(({ phrase }) => `It ${phrase}.`)].join(' '),
+  };
+}
 
 /** On a hub, one faulty handler affects a group in the topic of every site. */
 function firstGroups(model) {
   const all = groups(model);
   return all.length <= GROUPS_MAX ? all : [...all.slice(0, GROUPS_MAX), {
-    level: 'needs',
+    level: all[GROUPS_MAX].level,
     key: 'more groups',
     title: `${plural(all.length - GROUPS_MAX, 'more group needs', 'more groups need')} attention.`,
     detail: 'They are listed under Consumers.',
@@ -122,9 +157,9 @@ function apart(model) {
       key: 'silent',
       about: silent.map((p) => p.did),
       title: `${names(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable.`,
-      detail: `There has been no connection for ${span(since)}. ` + (since > LONG
-        ? 'Check the machine and the network. For a node that is gone, run: gossip peers remove'
-        : 'The other nodes keep working, and all catch up automatically when they reconnect.'),
+      detail: `There has been no connection for ${silent.length > 1 ? 'up to ' : ''}${
+        span(since)}. Check the process, the machine and the network. A node that returns catches `
+        + `up automatically.${removalOf(silent, model)}`,
     });
   if (back.length)
     found.push({
@@ -137,6 +172,16 @@ function apart(model) {
       commands: ['sync'],
     });
   return found;
+}
+
+/** A peer chooses its address, so only one that needs no quotes in a shell becomes a command. */
+function removalOf(peers, model) {
+  const commands = peers
+    .filter(({ did }) => did && model.values.get(`node-names/${did}`)?.role !== 'hub')
+    .map(({ did, address, isAddressKnown }) =>
+      `gossip peers remove ${isAddressKnown && /^\w[\w.:-]*$/.test(address) ? address : did}`);
+  return !commands.length ? '' : peers.length === 1 ? ` If it is gone for good, run: ${commands[0]}`
+    : ` For each that is gone for good, run its command: ${list(commands)}`;
 }
 
 function behind(model) {
@@ -152,11 +197,11 @@ function behind(model) {
         level: grows ? 'needs' : 'recovering',
         key: `behind ${did}`,
         about: [did],
-        title: `${model.name(did)} ${grows ? 'is falling behind' : 'is catching up'}: `
+        title: `${model.name(did)} ${grows ? 'is falling behind' : 'is behind'}: `
           + `${count(entries)} entries remain.`,
         detail: grows
-          ? 'It receives entries more slowly than they are written. Check its CPU and disk.'
-          : 'It is receiving the entries that it missed, oldest first.',
+          ? 'Its lag is growing. Check the network, and its CPU and disk.'
+          : 'Missing entries are sent to it automatically.',
         commands: ['sync'],
         target: { did },
       };
@@ -186,6 +231,7 @@ export function verdict(found, model) {
 }
 
 function calm(model) {
+  if (model.database) return summary(model.database);
   if (model.isLimited)
     return {
       title: `This token shows ${plural(model.listedTopics.length, 'topic')}.`,
@@ -210,9 +256,15 @@ function calm(model) {
         gone.length ? absent : 'To start a peer, run: gossip member'}`,
     };
   const nodes = connected.length + 1;
-  const listed = shared.filter(({ name }) => model.isListed(name)).length;
-  const common = listed ? plural(listed, 'topic') : 'only internal topics';
-  const detail = gone.length ? absent : `The nodes have ${common} in common. No action is needed.`;
+  const partial = model.userTopics.filter(({ peers }) => peers < connected.length);
+  const everywhere = model.userTopics.length - partial.length;
+  const detail = [
+    `The ${gone.length ? 'connected ' : ''}nodes have ${
+      everywhere ? plural(everywhere, 'topic') : 'no application topic'} in common.`,
+    partial.length
+      && `Not on every node: ${list(partial.map(({ name }) => model.topicName(name)))}.`,
+    gone.length ? absent : 'This node reports no problem.',
+  ].filter(Boolean).join(' ');
   const hasOwned = model.topics.some(({ name }) => name.includes('@'));
   if (!shared.length)
     return {
@@ -224,6 +276,6 @@ function calm(model) {
   if (shared.some((topic) => topic.compared < topic.peers))
     return { title: `${nodes} nodes are comparing their entries.`, detail };
   if (model.lateBy.size) return { title: 'Entries are being replicated.', detail };
-  return { title: `${gone.length ? 'The' : 'All'} ${nodes} ${
-    gone.length ? 'connected ' : ''}nodes are in sync.`, detail };
+  const all = gone.length ? `The ${nodes} connected nodes` : `All ${nodes} nodes`;
+  return { title: `${all} are in sync${partial.length ? ' in their shared topics' : ''}.`, detail };
 }

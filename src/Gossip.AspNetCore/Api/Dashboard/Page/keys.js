@@ -1,89 +1,139 @@
-// Lists the keys of a topic with their values, a page at a time.
-import { $, el, say } from './dom.js';
+// Lists the keys of a topic with their values, a page at a time. A key opens its whole value.
+import { Pager, address, link, mirror } from './address.js';
+import { AddressedDialog } from './dialogs.js';
+import { $, el, keyed, say } from './dom.js';
 import { get } from './feed.js';
-import { listLatest, summarizeLatest } from './latest.js';
+import { describeLatest, summarizeLatest } from './latest.js';
+import { topicPath } from './links.js';
+import { showBody } from './payload.js';
+import { Query } from './query.js';
 import { count, plural } from './words.js';
 
 const PAGE = 20;
 const VALUE_LENGTH = 500;
 const HOLD = /^entities\/(kv|kv-counter|kv-set|\*)$/;
 
-/** For each kind of key, the text of its value and a remark. */
-const values = {
-  keys: ({ value, concurrent }) => [
-    value ?? '',
-    concurrent.length ? `and ${plural(concurrent.length, 'concurrent value')}` : '',
-  ],
-  counters: ({ value }) => [count(value), Number.isSafeInteger(value) ? '' : 'rounded'],
-  sets: ({ members }) => [members.join(', '), plural(members.length, 'member')],
+/** For each kind of key, its entity class, and the text of its value with a remark. */
+const kinds = {
+  keys: {
+    type: 'kv',
+    describe: ({ value, concurrent }) => ({
+      text: value ?? '',
+      remark: concurrent.length ? `and ${plural(concurrent.length, 'concurrent value')}` : '',
+    }),
+  },
+  counters: {
+    type: 'kv-counter',
+    describe: ({ value }) =>
+      ({ text: count(value), remark: Number.isSafeInteger(value) ? '' : 'rounded' }),
+  },
+  sets: {
+    type: 'kv-set',
+    describe: ({ members }) =>
+      ({ text: members.join(', '), remark: plural(members.length, 'member') }),
+  },
 };
 
+const STARTS = 'Listing keys starts the key-value store for this topic, as gossip kv does.';
+
+const kindOf = () => (Object.hasOwn(kinds, address.kind) ? address.kind : 'keys');
+
 export class Keys {
-  constructor(root) {
-    this.root = root;
-    this.form = $('form', root);
+  dialog = new AddressedDialog($('#value'), 'value');
+
+  constructor(root, redraw, change) {
+    Object.assign(this, {
+      root, form: $('form', root), pager: new Pager(root, 'after', change),
+      query: new Query(redraw), valueQuery: new Query(redraw),
+    });
     this.form.addEventListener('submit', (event) => {
       event.preventDefault();
       const { kind, prefix } = this.form.elements;
-      Object.assign(this, { kind: kind.value, prefix: prefix.value });
-      this.#load(['']);
+      this.requested = `${this.topic} ${kind.value}`;
+      this.query.refresh();
+      change({ kind: kind.value, prefix: prefix.value, after: '' });
     });
-    $('.previous', root).addEventListener('click', () => this.#load(this.starts.slice(0, -1)));
-    $('.next', root).addEventListener('click', () => this.#load([...this.starts, this.next]));
+  }
+
+  draw(topic, model) {
+    const { root, pager } = this;
+    this.topic = topic.name;
+    const latest = model.values.get(`latest/${topic.name}`);
+    const source = this.#sourceOf(topic, model);
+    const prefix = address.prefix ?? '';
+    mirror(this.form.elements.kind, kindOf());
+    mirror(this.form.elements.prefix, prefix);
+    $('.kind', root).hidden = Boolean(latest);
+    say($('.summary', root), latest ? summarizeLatest(latest) : '');
+    const query = new URLSearchParams({ prefix, 'after-key': pager.start, limit: PAGE });
+    const { answer, failure } = source.failure ? source
+      : this.query.get(`${source.path}?${query}`, source.version, (isWanted) =>
+        (latest ? listLatest(source, query) : listEntities(topic.name, source, query, isWanted)));
+    const { rows = [], next } = answer ?? {};
+    keyed($('tbody', root), rows, ({ key }) => `${source.path} ${key}`,
+      ({ key }) => el('tr', {},
+        el('th', { scope: 'row' },
+          link({ topic: topic.name, tab: 'keys', kind: address.kind, value: key }, key)),
+        el('td', {}, el('span'), el('small'))),
+      (tr, { text = '', remark }) => {
+        say($('span', tr), text.length > VALUE_LENGTH ? `${text.slice(0, VALUE_LENGTH)}…` : text);
+        say($('small', tr), remark);
+      });
+    $('table', root).hidden = !rows.length;
+    pager.show(`${source.path} ${prefix}`, next);
+    say($('.status', root),
+      failure?.message ?? (!answer ? 'Loading…' : rows.length ? '' : 'No keys were found.'));
+  }
+
+  showValue(topic, model) {
+    const { root } = this.dialog;
+    const { part: key, isNew } = this.dialog.follow();
+    if (isNew) this.valueQuery.forget();
+    if (!key) return;
+    const source =
+      topic ? this.#sourceOf(topic, model) : { failure: { message: model.unknown('topic') } };
+    const { answer, failure } = source.failure ? source
+      : this.valueQuery.get(`${source.path} ${key}`, source.version, () => read(source, key));
+    say($('h2', root), `Value of ${key}`);
+    say($('.status', root), failure?.message ?? answer?.remark ?? 'Loading…');
+    $('pre', root).hidden = !answer;
+    if (answer && answer !== this.value) showBody($('pre', root), answer.text, answer.base64);
+    this.value = answer;
   }
 
   /**
-   * Latest values are in the node's memory, so they are listed at once. For other topics, the first
-   * request makes the node read the whole topic.
+   * Latest values are in the node's memory. Other keys need a topic actor, which a request starts.
+   * Neither a link nor a user who can only look may cause that.
    */
-  open(topic, model) {
-    const isLatest = model.values.has(`latest/${topic}`);
-    Object.assign(this, { topic, model, isLatest, request: null, starts: [], next: null });
-    $('.kind', this.root).hidden = isLatest;
-    this.#show([], 'Listing keys starts the key-value store for this topic, as gossip kv does.');
-    this.draw(model);
-    if (isLatest) this.form.requestSubmit();
-  }
-
-  draw(model) {
-    const latest = model.values.get(`latest/${this.topic}`);
-    if (Boolean(latest) !== this.isLatest) return this.open(this.topic, model);
-    say($('.summary', this.root), latest ? summarizeLatest(latest) : '');
-  }
-
-  /** `starts` has the key after which each page begins, up to the wanted one. */
-  async #load(starts) {
-    const query = new URLSearchParams(
-      { prefix: this.prefix, 'after-key': starts.at(-1), limit: PAGE });
-    say($('.status', this.root), 'Loading…');
-    const request = (this.request = this.isLatest
-      ? listLatest(this.topic, query, this.model)
-      : listEntities(this.topic, this.kind, query, () => request === this.request));
-    const { rows = [], next, failure } = await request.catch((failure) => ({ failure }));
-    if (request !== this.request) return;
-    Object.assign(this, { starts, next });
-    this.#show(rows, failure?.message ?? (rows.length ? '' : 'No keys were found.'));
-  }
-
-  #show(rows, status) {
-    $('tbody', this.root).replaceChildren(...rows.map(([key, text, remark]) => el('tr', {},
-      el('th', { scope: 'row' }, key),
-      el('td', {}, text.length > VALUE_LENGTH ? `${text.slice(0, VALUE_LENGTH)}…` : text,
-        el('small', {}, remark)))));
-    $('table', this.root).hidden = !rows.length;
-    $('.previous', this.root).disabled = this.starts.length < 2;
-    $('.next', this.root).disabled = !this.next;
-    say($('.status', this.root), status);
+  #sourceOf({ name, position }, model) {
+    const latest = model.values.get(`latest/${name}`);
+    if (latest)
+      return {
+        path: `${topicPath(name)}/latest/values`,
+        version: `${position} ${latest.keys} ${latest.liveBytes}`,
+        describe: (value) => describeLatest(value, model),
+      };
+    const { type, describe } = kinds[kindOf()];
+    const path = `${topicPath(name)}/${kindOf()}`;
+    const actor = model.values.get(`actors/${name}/${type}`);
+    if (actor || (model.access.admin && this.requested === `${name} ${kindOf()}`))
+      return { path, version: `${position} ${actor?.lag}`, describe };
+    const need = model.access.admin ? '' : ' On this page, that needs the scope admin.';
+    return { failure: { message: STARTS + need } };
   }
 }
 
-async function listEntities(topic, kind, query, isWanted) {
-  const path = `topics/${encodeURIComponent(topic)}/${kind}`;
-  const { keys = [], next } = await list(topic, `${path}?${query}`);
+async function listLatest({ path, describe }, query) {
+  const { values, next } = await get(`${path}?${query}`);
+  return { rows: values.map((value) => ({ key: value.key, ...describe(value) })), next };
+}
+
+async function listEntities(topic, source, query, isWanted) {
+  const { keys = [], next } = await list(topic, `${source.path}?${query}`);
   const rows = [];
   for (const key of keys) {
     if (!isWanted()) break;
-    rows.push([key, ...await valueOf(path, key, values[kind])]);
+    rows.push({ key, ...await read(source, key).catch(({ message }) => ({ remark: message })) });
   }
   return { rows, next };
 }
@@ -94,13 +144,10 @@ async function listEntities(topic, kind, query, isWanted) {
  */
 async function list(topic, path) {
   if (topic.includes('@')) {
-    const { subscriptions } = await get(`topics/${encodeURIComponent(topic)}/subscriptions`);
+    const { subscriptions } = await get(`${topicPath(topic)}/subscriptions`);
     if (!subscriptions.some(({ name }) => HOLD.test(name))) return {};
   }
   return get(path);
 }
 
-/** A browser would resolve the keys . and .. as parts of the path. */
-const valueOf = (path, key, describe) => (/^\.\.?$/.test(key)
-  ? ['', 'A browser cannot read this key.']
-  : get(`${path}/${encodeURIComponent(key)}`).then(describe, (failure) => ['', failure.message]));
+const read = ({ path, describe }, key) => get(`${path}/${encodeURIComponent(key)}`).then(describe);

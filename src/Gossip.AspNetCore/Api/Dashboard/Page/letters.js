@@ -1,10 +1,15 @@
 // The dialog that lists a consumer group's dead letters. Administrators can retry or discard them.
-import { showMessage } from './detail.js';
-import { $, el, keyed, say } from './dom.js';
+import { Pager, go, link } from './address.js';
+import { run } from './commands.js';
+import { AddressedDialog, SteadyList, ask } from './dialogs.js';
+import { $, el, say } from './dom.js';
 import { get, post } from './feed.js';
+import { between, groupPath, idLink, keyLink, toMessage, topicAnd } from './links.js';
+import { Query } from './query.js';
 import { dateTime, plural } from './words.js';
 
-const dialog = $('#letters');
+const root = $('#letters');
+const status = $('.status', root);
 
 const outcomes = {
   retry: ({ sentBack, unavailable, hasMore }) => [
@@ -15,108 +20,83 @@ const outcomes = {
   discard: ({ discarded }) => `Discarded ${plural(discarded, 'dead letter')}.`,
 };
 
-class DeadLetters {
+const effects = {
+  retry: 'The group handles their messages again, after any later ones that it has handled.',
+  discard: 'A discarded dead letter cannot be retried, on any node. Its message stays in the '
+    + 'topic.',
+};
+
+export class LettersDialog {
+  dialog = new AddressedDialog(root, 'letters', 'letters-after');
+  pager = new Pager(root, 'letters-after');
+  query = new Query(() => this.draw(this.model));
+  list = new SteadyList($('ol', root), ({ id, copy }) => `${id} ${copy.at}`,
+    (letter) => this.#row(letter));
+
   constructor() {
-    const on = (button, action) => $(button, dialog).addEventListener('click', action);
-    on('.previous', () => this.#load(this.starts.slice(0, -1)));
-    on('.next', () => this.#load([...this.starts, this.next]));
-    on('.retry', () => this.#settle('retry'));
-    on('.discard', () => this.#settle('discard'));
+    for (const action of Object.keys(outcomes))
+      $(`.${action}`, root).addEventListener('click', (event) => this.#settle(event, action));
   }
 
-  open(group, model) {
-    Object.assign(this, { group, model, starts: [0], next: null, letters: null });
-    this.path = `topics/${encodeURIComponent(group.topic)}/groups/`
-      + encodeURIComponent(group.name);
-    say($('h2', dialog), `Dead letters of ${group.name} in ${model.topicName(group.topic)}`);
-    say($('.status', dialog), '');
-    dialog.showModal();
-    this.draw(model);
-  }
-
-  /** Loads the page again when the group's dead letters have changed. */
   draw(model) {
-    if (!dialog.open) return;
-    const { topic, name, deadLetterTopic } = this.group;
-    this.total = model.values.get(`groups/${topic}/${name}`)?.deadLetters ?? 0;
-    const version = `${this.total} ${model.values.get(`topics/${deadLetterTopic}`)?.position}`;
-    if (!this.request && (version !== this.version || !this.letters)) {
-      this.version = version;
-      this.#load(this.starts);
+    this.model = model;
+    const { part, isNew } = this.dialog.follow();
+    if (isNew) {
+      this.query.forget();
+      say(status, '');
     }
-    this.#show();
+    if (!part) return;
+    const [topic, name] = topicAnd(part);
+    const group = model.values.get(`groups/${part}`);
+    const { deadLetters = 0, deadLetterTopic } = group ?? {};
+    Object.assign(this, { name, deadLetterTopic, path: groupPath(topic, name) });
+    const after = encodeURIComponent(this.pager.start || 0);
+    const path = `dashboard/${this.path}/dead-letters?after=${after}`;
+    const version = `${deadLetters} ${model.values.get(`topics/${deadLetterTopic}`)?.position}`;
+    if (path !== this.query.key) this.list.clear();
+    const { answer, failure } = group ? this.query.get(path, version, () => get(path))
+      : { failure: { message: model.unknown('consumer group') } };
+    const { letters, next } = answer ?? {};
+    if (letters) this.list.show(letters);
+    if (letters?.length === 0 && this.pager.start && !root.querySelector('li'))
+      return go({ 'letters-after': this.pager.previous }, { replace: true });
+    const total = Math.max(deadLetters, letters?.length ?? 0);
+    say($('h2', root), `Dead letters of ${name} in ${model.topicName(topic)}`);
+    say($('.summary', root), failure?.message ?? (!letters ? 'Loading…'
+      : total ? `The group has given up on ${plural(total, 'message')}.`
+      : 'The group has no dead letters.'));
+    $('footer .actions', root).hidden = !total;
+    $('.pages', root).hidden = !this.pager.start && !next;
+    this.pager.show(part, next);
   }
 
-  /** `starts` has the position after which each page begins, up to the wanted one. */
-  async #load(starts) {
-    const { path } = this;
-    const request = (this.request = get(`dashboard/${path}/dead-letters?after=${starts.at(-1)}`));
-    const { letters, next, failure } = await request.catch((failure) => ({ failure }));
-    if (request !== this.request) return;
-    this.request = null;
-    if (path !== this.path) return;
-    if (failure) return say($('.status', dialog), failure.message);
-    if (!letters.length && starts.length > 1) return this.#load(starts.slice(0, -1));
-    Object.assign(this, { starts, letters, next });
-    this.#show();
-  }
-
-  #show() {
-    const { letters, model } = this;
-    const total = Math.max(this.total, letters?.length ?? 0);
-    say($('.summary', dialog), !letters ? 'Loading…'
-      : letters.length ? `The group has given up on ${plural(total, 'message')}.`
-      : 'The group has no dead letters.');
-    keyed($('ol', dialog), letters ?? [], ({ id, copy }) => `${id} ${copy.at}`,
-      (letter) => this.#row(letter));
-    for (const box of dialog.querySelectorAll('fieldset')) {
-      box.hidden = !model.access.admin || !letters?.length;
-      box.disabled = Boolean(this.isBusy);
-    }
-    $('.pages', dialog).hidden = this.starts.length < 2 && !this.next;
-    $('.previous', dialog).disabled = this.starts.length < 2;
-    $('.next', dialog).disabled = !this.next;
-  }
-
-  #row({ id, error, attempts, copy: { at, time, author, type, text } }) {
-    const { model } = this;
-    const open = () => showMessage(this.group.deadLetterTopic, at, model);
-    const facts = [type, dateTime(time), `${plural(attempts, 'attempt')} on ${model.name(author)}`];
+  #row({ id, error, attempts, copy: { at, time, author, type, key, text } }) {
+    const settle = (action) => (event) => this.#settle(event, action, id);
+    const tried = `${plural(attempts, 'attempt')} on ${this.model.name(author)}`;
     return el('li', {},
       el('div', {},
+        el('span', {}, ...between(' · ', [keyLink(key), type, idLink(id)])),
         el('strong', {}, error),
-        el('button', { class: 'quiet', onclick: open },
+        link(toMessage(this.deadLetterTopic, at),
           el('code', {}, text === '' ? 'empty' : text ?? 'binary')),
-        el('small', {}, facts.filter(Boolean).join(' · '))),
-      el('fieldset', {},
-        el('button', { onclick: () => this.#settle('retry', id) }, 'Retry'),
-        el('button', { onclick: () => this.#settle('discard', id) }, 'Discard…')));
+        el('small', {}, `${dateTime(time)} · ${tried}`)),
+      el('span', { class: 'actions for-admin' },
+        el('button', { onclick: settle('retry') }, 'Retry'),
+        el('button', { onclick: settle('discard') }, 'Discard…')));
   }
 
   /** Retries or discards the dead letter with an id, or all of them. */
-  async #settle(action, id) {
-    const what = id ? 'this dead letter' : `all dead letters of ${this.group.name}`;
-    if (action === 'discard' && !await confirmDiscard(what)) return;
+  async #settle(event, action, id) {
     const path = id ? `${this.path}/dead-letters/${encodeURIComponent(id)}` : this.path;
     const query = action === 'discard' && !id ? '?all=true' : '';
-    this.isBusy = true;
-    this.#show();
-    say($('.status', dialog),
-      await post(`${path}/${action}${query}`)
-        .then(outcomes[action], (failure) => failure.message));
-    await this.#load(this.starts);
-    this.isBusy = false;
-    this.#show();
+    const button = action === 'retry' ? 'Retry' : 'Discard';
+    const title = `${button} ${id ? 'this dead letter' : `all dead letters of ${this.name}`}?`;
+    await run(event, async () => {
+      const asks = action === 'discard' || !id;
+      if (asks && !await ask({ title, button, effect: effects[action] })) return '';
+      return outcomes[action](await post(`${path}/${action}${query}`));
+    }, (text) => say(status, text));
+    this.query.refresh();
+    this.draw(this.model);
   }
 }
-
-function confirmDiscard(what) {
-  const question = $('#discard');
-  say($('h2', question), `Discard ${what}?`);
-  question.returnValue = '';
-  question.showModal();
-  return new Promise((answer) => question.addEventListener('close',
-    () => answer(question.returnValue === 'discard'), { once: true }));
-}
-
-export const deadLetters = new DeadLetters();

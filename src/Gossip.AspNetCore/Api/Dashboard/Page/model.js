@@ -1,4 +1,5 @@
 // What the page knows: the node's values, and the lag of each peer over the last two minutes.
+import { address as pageAddress } from './address.js';
 import { names, shortDid } from './words.js';
 
 const SAMPLES = 120;
@@ -30,7 +31,6 @@ export class Model {
   written = [];
   met = new Map();
   lostAt = null;
-  showsHidden = false;
 
   /** Takes what changed; null is gone. The first changes of a stream replace everything. */
   change(changes, isFirst) {
@@ -45,6 +45,8 @@ export class Model {
     // A token that is limited to some topics is told nothing about the node and its peers.
     this.isLimited = !this.values.has('node');
     this.node = this.values.get('node') ?? UNKNOWN_NODE;
+    // The page can also show a shared database. Its node is then only a viewer, without peers.
+    this.database = this.values.get('database');
     const named = this.all('node-names/');
     const withRole = (wanted) =>
       new Set(named.filter(({ role }) => role === wanted).map(({ did }) => did));
@@ -66,6 +68,10 @@ export class Model {
     this.down = this.#down();
     this.#count(before);
     this.#sample();
+  }
+
+  get showsHidden() {
+    return Boolean(pageAddress.internal);
   }
 
   /** Internal topics and empty dead-letter topics are listed only on request. */
@@ -101,6 +107,16 @@ export class Model {
 
   name(did) {
     return this.names.get(did) ?? shortDid(did);
+  }
+
+  /** A worker without a name of its own has the DID of its node. */
+  workerName({ name, node, nodeName }) {
+    return name === node ? nodeName ?? this.name(node) : name;
+  }
+
+  /** An address can name what is gone, or what was never here. */
+  unknown(what) {
+    return `This ${what} is not known here${this.isLimited ? ', or the token cannot see it' : ''}.`;
   }
 
   /** An owned topic keeps its owner, because its label alone would look like a public topic. */
@@ -161,7 +177,7 @@ export class Model {
       const address = peer.address || known?.address || '';
       const name = this.isConnected(peer) ? peer.name : peer.name ?? known?.name;
       if (peer.did && (address || name)) met.set(peer.did, { address, name });
-      peers.set(peer.did ?? address, { ...peer, address, name });
+      peers.set(peer.did ?? address, { ...peer, address, name, isAddressKnown: peer.address });
     }
     return [...peers.values()];
   }

@@ -1,4 +1,5 @@
 // Every node: how it stands, what it lacks, and what is held against it. The worst first.
+import { expanded, go } from './address.js';
 import { $, el, keyed, say, set } from './dom.js';
 import { mark, remark, words } from './mark.js';
 import { idOf, stateOf } from './picture.js';
@@ -11,26 +12,23 @@ const ORDER = ['needs', 'away', 'recovering', 'well'];
 const outcomeOf = ({ outcome }) => (outcome === 'mended in part' ? 'partly repaired' : outcome);
 
 export class Nodes {
-  constructor(root, pick) {
+  constructor(root) {
     this.root = root;
-    this.pick = pick;
-    $('.more', root).addEventListener('click', () => {
-      this.all = !this.all;
-      this.draw(this.model);
-    });
+    $('.more', root).addEventListener('click', () => expanded.flip('nodes'));
   }
 
   draw(model) {
     this.model = model;
+    const all = expanded.has('nodes');
     const rows = model.peers
       .map((peer) => ({ peer, state: stateOf(peer, model) }))
       .sort((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state)
         || b.peer.reputation.score - a.peer.reputation.score);
-    keyed($('tbody', this.root), rows.slice(0, this.all ? rows.length : FIRST),
+    keyed($('tbody', this.root), rows.slice(0, all ? rows.length : FIRST),
       ({ peer }) => idOf(peer), (row) => this.#row(row), (tr, row) => this.#update(tr, row));
     const more = $('.more', this.root);
     more.hidden = rows.length <= FIRST;
-    say(more, this.all ? 'Show fewer' : `Show all ${count(rows.length)}`);
+    say(more, all ? 'Show fewer' : `Show all ${count(rows.length)}`);
     say($('.summary', this.root), model.sites.length
       ? `${rows.length ? '' : 'none '}other than sites`
       : rows.length ? '' : 'no other node is known');
@@ -38,7 +36,7 @@ export class Nodes {
   }
 
   #row({ peer }) {
-    const pick = () => this.pick(idOf(peer));
+    const pick = () => go({ at: 'network', node: idOf(peer) });
     return el('tr', {},
       el('th', { scope: 'row' }, mark('well'), el('button', { class: 'quiet', onclick: pick })),
       el('td'), el('td', { class: 'number' }), el('td', { class: 'wide' }),
@@ -55,7 +53,7 @@ export class Nodes {
     say(how, standing !== 'good' ? standing
       : state !== 'away' ? `${words[state]}${peer.viaDatabase ? ', through the database' : ''}`
       : peer.lastSeen ? `${model.absenceOf(peer)} for ${span(model.now - peer.lastSeen)}`
-      : 'never connected');
+      : 'no connection on record');
     const wasHere = state === 'away' && peer.lastSeen > 0;
     set(how, { title: wasHere && `Last connected at ${dateTime(peer.lastSeen)}` });
     say(lacks, state === 'away' ? '?' : compact(model.lateBy.get(peer.did) ?? 0));

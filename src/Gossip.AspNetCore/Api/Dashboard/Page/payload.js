@@ -1,14 +1,24 @@
 // Formats the body of a message for reading.
+import { say } from './dom.js';
+
 const TOKENS = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
 
 /** Deeper levels are not indented further, so that the text grows only by a fixed factor. */
 const DEPTH_MAX = 12;
 
+/** Shows a text, or else binary data, and returns the name of its format. */
+export function showBody(pre, text, base64) {
+  const json = text ? formatJson(text) : null;
+  say(pre, json ?? text ?? hexDump(base64, innerWidth < 720 ? 8 : 16));
+  pre.className = base64 ? 'hex' : '';
+  return json ? 'JSON' : base64 ? 'binary' : 'text';
+}
+
 /**
  * Indents an object or an array; returns null for any other text. It changes only white space:
  * parsing and writing the value again would round large numbers and drop repeated names.
  */
-export function formatJson(text) {
+function formatJson(text) {
   try {
     if (!/^\s*[{[]/.test(text)) return null;
     JSON.parse(text);
@@ -29,7 +39,7 @@ export function formatJson(text) {
 }
 
 /** Lines of so many bytes: the offset, the bytes in hexadecimal, and the printable characters. */
-export function hexDump(base64, width) {
+function hexDump(base64, width) {
   const hex = (number, digits) => number.toString(16).padStart(digits, '0');
   return atob(base64).match(new RegExp(`[^]{1,${width}}`, 'g')).map((row, number) => [
     hex(number * width, 4),

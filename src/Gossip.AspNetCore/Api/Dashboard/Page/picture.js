@@ -1,9 +1,10 @@
 // This node in the middle, its peers around it. Entries run along the lines.
+import { address, go } from './address.js';
 import { $, keyed, say, set, svg } from './dom.js';
 import { kindOf } from './lanes.js';
 import { shapes, words } from './mark.js';
 import { about, buttons } from './commands.js';
-import { compact, dateTime, shorten, span } from './words.js';
+import { compact, dateTime, list, plural, shorten, span } from './words.js';
 
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 const CROWD = 14;
@@ -49,7 +50,8 @@ export class Picture {
         : model.lateBy.has(peer.did) ? 'late' : null,
     }));
     say($('h2', this.root), model.lanes
-      ? `Replication of ${model.topicName(model.lanes.topic)}` : 'Connections of this node');
+      ? `Replication of ${model.topicName(model.lanes.topic)}`
+      : `Connections of this node${model.sites.length ? ', without sites' : ''}`);
     say($('.legend', this.root), model.lanes ? LANES : 'Select a node to see its details.');
     keyed(circles, nodes, idOf, (node) => this.#node(node), (g, node) => this.#update(g, node));
     this.stage.classList.toggle('dense', nodes.length > 2 * CROWD);
@@ -57,9 +59,8 @@ export class Picture {
     this.#flow(model.latest('entries/')[0]);
   }
 
-  select(id) {
-    this.selected = this.selected === id ? null : id;
-    this.draw(this.model);
+  get selected() {
+    return address.node;
   }
 
   #line(peer) {
@@ -69,7 +70,9 @@ export class Picture {
 
   #node(node) {
     return svg('g', {
-      role: 'button', tabindex: node.isMe ? 0 : -1, onclick: () => this.select(idOf(node)),
+      role: 'button',
+      tabindex: node.isMe ? 0 : -1,
+      onclick: () => go({ node: this.selected === idOf(node) ? '' : idOf(node) }),
     }, svg('circle', { r: 16 }), svg('path'), svg('text'), svg('text', { class: 'note' }));
   }
 
@@ -156,22 +159,30 @@ function shortenToWidth(name, width) {
   return shorten(name, letters);
 }
 
-function sentences(peer, model) {
-  const lacks = model.topics
-    .map((topic) => [
-      model.topicName(topic.name), model.late(topic).find(([did]) => did === peer.did)?.[1],
-    ])
-    .filter(([, behind]) => behind);
+const sentences = (peer, model) => [
+  model.isConnected(peer) ? `Connected for ${span(model.now - peer.lastSeen)}.`
+    : peer.lastSeen ? `It was last connected at ${dateTime(peer.lastSeen)}.`
+    : 'This node has no record of a connection to it.',
+  peer.address && `Its address is ${peer.address}.`,
+  ...model.isConnected(peer) ? replication(peer, model) : [peer.lastError],
+].filter(Boolean);
+
+/** A node compares only the topics that both have, and knows only what the peer has told it. */
+function replication({ did }, model) {
+  const roleIn = ({ name }) => model.values.get(`carriers/${name}`)?.[did];
+  const nameOf = ({ name }) => model.topicName(name);
+  const shared = model.topics.filter((topic) => roleIn(topic) !== undefined);
+  const missing = model.userTopics.filter((topic) => roleIn(topic) === undefined);
+  const unchecked = shared.filter((topic) => roleIn(topic) === false);
+  const lags = shared.flatMap((topic) => topic.lags.filter((lag) => lag.did === did)
+    .map(({ behind }) => `${compact(behind)} in ${nameOf(topic)}`));
   return [
-    model.isConnected(peer) ? `Connected for ${span(model.now - peer.lastSeen)}.`
-      : peer.lastSeen ? `It was last connected at ${dateTime(peer.lastSeen)}.`
-      : 'It has never been connected.',
-    peer.address && `Its address is ${peer.address}.`,
-    model.isConnected(peer) ? '' : peer.lastError,
-    lacks.length
-      ? `Its lag is ${lacks.slice(0, 3).map(([name, n]) => `${compact(n)} in ${name}`).join(', ')}.`
-      : model.isConnected(peer) ? 'It has all entries that this node has.' : '',
-  ].filter(Boolean);
+    missing.length && `It does not replicate ${plural(missing.length, 'topic')} with this node: ${
+      list(missing.map(nameOf))}.`,
+    unchecked.length && `It has not been compared yet in ${list(unchecked.map(nameOf))}.`,
+    lags.length ? `Its lag is ${list(lags)}.`
+      : shared.length && !unchecked.length && 'It has no lag in the topics that both have.',
+  ];
 }
 
 /**

@@ -1,5 +1,6 @@
 // Turns the node's list of problems into findings. A problem with any code is shown as the node
 // words it. The tables below only add better titles and buttons for some codes.
+import { remediesOf } from './commands.js';
 import { conditionOf } from './conditions.js';
 import { capital, list, plural } from './words.js';
 
@@ -34,7 +35,7 @@ const adaptations = new Map(Object.entries({
       detail: (actor.parkedAt
         ? `It fails at position ${actor.parkedAt} of ${model.topicName(topic)}: `
         : 'It cannot start: ') + actor.lastError,
-      commands: actor.parkedAt ? ['retry', 'skip'] : ['retry'],
+      commands: remediesOf(actor),
       target: actor,
     };
   },

@@ -1,5 +1,7 @@
 // The sites of a hub. Those that may need attention come first, and a search finds any other.
+import { expanded, filter, link } from './address.js';
 import { $, el, keyed, say, set } from './dom.js';
+import { toBrowse } from './links.js';
 import { mark, remark } from './mark.js';
 import { compact, count, dateTime, span } from './words.js';
 
@@ -27,35 +29,29 @@ const byUrgency = (a, b) => (b.state === 'overdue') - (a.state === 'overdue')
   || byName(a.name, b.name);
 
 export class Sites {
-  constructor(root, browse) {
+  constructor(root) {
     this.root = root;
-    this.browse = browse;
-    $('input', root).addEventListener('input', () => this.draw(this.model));
-    $('.more', root).addEventListener('click', () => {
-      this.all = !this.all;
-      this.draw(this.model);
-    });
+    this.wanted = filter($('input', root), 'sites');
+    $('.more', root).addEventListener('click', () => expanded.flip('sites'));
   }
 
   draw(model) {
-    this.model = model;
+    const all = expanded.has('sites');
     this.root.hidden = !model.sites.length;
-    const wanted = $('input', this.root).value.trim().toLowerCase();
+    const wanted = this.wanted().trim().toLowerCase();
     const rows = model.sites.filter((site) => matches(site, wanted)).sort(byUrgency);
-    keyed($('tbody', this.root), this.all ? rows : rows.slice(0, FIRST),
+    keyed($('tbody', this.root), all ? rows : rows.slice(0, FIRST),
       (site) => site.topic, (site) => this.#row(site), (tr, site) => update(tr, site, model.now));
     const more = $('.more', this.root);
     more.hidden = rows.length <= FIRST;
-    say(more, this.all ? 'Show fewer' : `Show all ${count(rows.length)}`);
+    say(more, all ? 'Show fewer' : `Show all ${count(rows.length)}`);
     $('.nothing', this.root).hidden = rows.length > 0;
     say($('.summary', this.root), summary(model.sites));
   }
 
   #row({ name, topic }) {
-    const link = el('button',
-      { class: 'quiet', title: 'Browse its messages', onclick: () => this.browse(topic) }, name);
     return el('tr', {},
-      el('th', { scope: 'row' }, mark('away'), link),
+      el('th', { scope: 'row' }, mark('away'), link(toBrowse(topic), name)),
       el('td', { class: 'state wide' }), el('td', { class: 'seen' }),
       el('td', { class: 'sent wide' }), el('td', { class: 'number wide' }),
       el('td', { class: 'number backlog' }));

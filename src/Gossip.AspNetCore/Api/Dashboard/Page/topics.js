@@ -1,10 +1,12 @@
 // One row a topic: is it the same everywhere, and if not, who lacks how much? A row opens into a
 // chart per peer and what else is known.
-import { buttons } from './commands.js';
-import { conditionOf } from './conditions.js';
+import { expanded, filter, go, switches } from './address.js';
+import { buttons, remediesOf } from './commands.js';
+import { conditionOf, levelOf } from './conditions.js';
 import { $, el, keyed, say, set } from './dom.js';
 import { lagline, redraw } from './lagline.js';
 import { laneText } from './lanes.js';
+import { toBrowse } from './links.js';
 import { mark, remark } from './mark.js';
 import { bytes, capital, compact, count, plural, span } from './words.js';
 
@@ -12,39 +14,37 @@ const FIRST = 12;
 const MOST = 200;
 
 export class Topics {
-  open = new Set();
+  open = switches('open');
 
-  constructor(root, browse) {
+  constructor(root) {
     this.root = root;
-    this.browse = browse;
-    $('input', root).addEventListener('input', () => this.draw(this.model));
-    $('.more', root).addEventListener('click', () => {
-      this.all = !this.all;
-      this.draw(this.model);
-    });
+    this.wanted = filter($('input', root), 'topics');
+    $('.more', root).addEventListener('click', () => expanded.flip('topics'));
   }
 
   /** The topic that was opened last; its lanes are shown. */
   get latest() {
-    return [...this.open].at(-1);
+    return this.open.last();
   }
 
   draw(model) {
     this.model = model;
-    const wanted = $('input', this.root).value.trim().toLowerCase();
+    const all = expanded.has('topics');
+    const wanted = this.wanted().trim().toLowerCase();
     const topics = model.listedTopics;
     const rows = topics
       .filter(({ name }) => `${name} ${model.topicName(name)}`.toLowerCase().includes(wanted))
       .map((topic) => ({ topic, late: model.late(topic) }))
       .sort((a, b) => !conditionOf(a.topic) - !conditionOf(b.topic)
         || size(b.late) - size(a.late));
-    keyed($('.rows', this.root), rows.slice(0, this.all ? MOST : FIRST),
+    keyed($('.rows', this.root), rows.slice(0, all ? MOST : FIRST),
       ({ topic }) => topic.name, (row) => this.#row(row), (li, row) => this.#update(li, row));
     const more = $('.more', this.root);
     more.hidden = rows.length <= FIRST;
-    say(more, this.all ? 'Show fewer'
+    say(more, all ? 'Show fewer'
       : `Show ${Math.min(MOST, rows.length)} of ${count(rows.length)}`);
     $('.nothing', this.root).hidden = topics.length > 0;
+    $('.no-match', this.root).hidden = !topics.length || rows.length > 0;
     $('input', this.root).hidden = topics.length < 6 && !wanted;
     const hidden = model.topics.filter((topic) => topic.hidden).length;
     const toggle = $('.internal', this.root);
@@ -57,10 +57,7 @@ export class Topics {
   }
 
   #row({ topic: { name } }) {
-    const toggle = () => {
-      if (!this.open.delete(name)) this.open.add(name);
-      this.draw(this.model);
-    };
+    const toggle = () => this.open.flip(name);
     return el('li', {},
       el('button', { class: 'topic', 'aria-expanded': 'false', onclick: toggle },
         el('span', { class: 'name', title: name }),
@@ -70,7 +67,7 @@ export class Topics {
         el('span', { class: 'number age' })),
       el('div', { class: 'opened', hidden: true },
         el('div', { class: 'multiples' }), el('ul'), el('ul', { class: 'actors' }),
-        el('button', { onclick: () => this.browse(name) }, 'Browse messages')));
+        el('button', { onclick: () => go(toBrowse(name)) }, 'Browse messages')));
   }
 
   #update(li, { topic, late }) {
@@ -84,7 +81,8 @@ export class Topics {
     set(li, { class: { well: null, recovering: 'late', needs: 'late stuck' }[state] });
     remark(same.firstChild, condition?.level ?? (topic.peers ? state : 'away'));
     say(same.lastChild, condition ? condition.word
-      : !topic.peers ? 'this node only'
+      : !topic.peers ? 'no peer online'
+      : !late.length && topic.compared < topic.peers ? 'comparing'
       : !late.length ? `${topic.peers + 1} nodes in sync`
       : `${this.model.name(late[0][0])} −${compact(late[0][1])}${
         late.length > 1 ? `, ${late.length - 1} more` : ''}`);
@@ -103,27 +101,29 @@ export class Topics {
     const lanes = this.model.lanes?.topic === topic.name ? this.model.lanes.of : new Map();
     const peers = new Set([...behind.keys(), ...lanes.keys()]);
     keyed(charts, [...peers].sort((a, b) => order(b) - order(a)),
-      (did) => did, () => el('div', {}, el('span'), el('b', { class: 'number' }), lagline(), el('small')),
+      (did) => did,
+      () => el('div', {}, el('span'), el('b', { class: 'number' }), lagline(), el('small')),
       (cell, did) => {
         const [name, number, chart, lane] = cell.children;
         const row = this.model.lagsOf(topic).get(did);
         say(name, this.model.name(did));
-        say(number, behind.has(did) ? `−${compact(behind.get(did))}` : '=');
+        say(number, behind.has(did) ? `−${compact(behind.get(did))}` : '');
         set(cell, { class: behind.has(did) ? 'late' : null });
         redraw(chart, row ? [row] : []);
         say(lane, lanes.size ? laneText(lanes.get(did)) : '');
       });
-    keyed(facts, factsOf(topic, this.model), (fact) => fact, (fact) => el('li', {}, fact));
+    keyed(facts, this.model.database ? [] : factsOf(topic, this.model),
+      (fact) => fact, (fact) => el('li', {}, fact));
     keyed(actors, this.model.all('actors/').filter((actor) => actor.topic === topic.name),
       (actor) => actor.name,
       () => el('li', {}, mark('well'), el('span'), el('span', { class: 'commands' })),
       (li, actor) => {
         const parked = actor.state === 'parked';
-        remark(li.firstChild, parked ? 'needs' : 'well');
+        remark(li.firstChild, levelOf(actor));
         const kind = capital(this.model.kindOf(actor));
         say(li.children[1], `${kind} ${actor.name}: ${actor.state}${parked
           ? `: ${actor.lastError}` : actor.lag ? `, lag ${compact(actor.lag)}` : ''}`);
-        buttons(li.lastChild, parked ? ['retry', 'skip'] : [], actor, this.model);
+        buttons(li.lastChild, parked ? remediesOf(actor) : [], actor, this.model);
       });
   }
 }

@@ -9,8 +9,10 @@ export const recurring = (root, model) => table(root, model.all('recurring/'),
     model.topicName(topic),
     `${cron} (${timeZone})`,
     lastAt ? dateTime(lastAt) : 'never',
-    [dateTime(nextAt), overdue && 'overdue', !declaredHere && 'not declared by this node']
-      .filter(Boolean).join(', '),
+    [
+      dateTime(nextAt), overdue && 'overdue',
+      !declaredHere && !model.database && 'not declared by this node',
+    ].filter(Boolean).join(', '),
   ]);
 
 export const outboxes = (root, model) => table(root, model.all('outboxes/'),
@@ -25,7 +27,7 @@ export const outboxes = (root, model) => table(root, model.all('outboxes/'),
   ]);
 
 /** Each cell gets the classes of its heading. A section without rows is hidden. */
-function table(root, items, keyOf, cellsOf) {
+export function table(root, items, keyOf, cellsOf) {
   const headings = [...root.querySelectorAll('thead th')];
   const sorted = items.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b)));
   set(root, { hidden: items.length === 0 });

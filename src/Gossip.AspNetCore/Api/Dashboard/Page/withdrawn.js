@@ -1,5 +1,6 @@
 // What can be done about withdrawn messages. `target` has their topic and their author.
-import { $, el, say } from './dom.js';
+import { ask } from './dialogs.js';
+import { el } from './dom.js';
 import { get, post } from './feed.js';
 import { plural } from './words.js';
 
@@ -26,12 +27,11 @@ export async function download(target) {
 }
 
 export async function discard(target, name, model) {
-  const question = $('#give-up');
-  say($('h2', question), `Discard the withdrawn messages of ${model.name(target.author)}?`);
-  question.returnValue = '';
-  question.showModal();
-  await new Promise((closed) => question.addEventListener('close', closed, { once: true }));
-  if (question.returnValue !== 'discard') return '';
+  if (!await ask({
+    title: `Discard the withdrawn messages of ${model.name(target.author)}?`,
+    effect: 'This node can then no longer export them or publish them again.',
+    button: 'Discard',
+  })) return '';
   const { messages } = await post(pathOf(target, '/discard'));
   return `Discarded ${plural(messages, 'message')}.`;
 }

@@ -24,6 +24,18 @@ export function span(milliseconds) {
   return `${Math.round(seconds / 86_400)} days`;
 }
 
+export const relative = (time, now) =>
+  (time > now ? `in ${span(time - now)}` : `due for ${span(now - time)}`);
+
+export const attemptsOf = ({ attempts, nextAttempt }, now) =>
+  plural(attempts, 'attempt') + (nextAttempt ? `, the next ${relative(nextAttempt, now)}` : '');
+
+export const waitingOf = ({ lagMessages, lagIsEstimate }) =>
+  `${lagIsEstimate ? 'about ' : ''}${plural(lagMessages, 'waiting message')}`;
+
+/** A notice of the node begins with its group, which the page has already named. */
+export const causeOf = (notice) => notice.replace(/^Consumer group '[^']+' of '[^ ]+': /, '');
+
 /** Names in a sentence: three of them, then how many more. */
 export function list(names) {
   if (names.length > 4) return `${names.slice(0, 3).join(', ')} and ${names.length - 3} more`;
