@@ -23,6 +23,7 @@ public sealed class ConsumerGroups
     private readonly GroupResolver _resolver;
     private readonly WorkerStarter _starter;
     private readonly GroupAdministration _administration;
+    private readonly GroupPausing _pausing;
 
     internal ConsumerGroups(
         GossipNode node, NodeContext context, StoreAccess storage, CarriedTopics topics,
@@ -32,7 +33,10 @@ public sealed class ConsumerGroups
         _resolver = new(storage, topics, node.UseAsync);
         _starter = new(context, node.Messages, topics, groups, _resolver);
         _administration = new(context, groups);
+        _pausing = new(context, groups);
     }
+
+    internal bool KnowsWorkers => _groups.KnowsWorkers;
 
     /// <summary>
     /// Starts a worker that calls a handler for its share of the messages. A new group begins at
@@ -227,6 +231,42 @@ public sealed class ConsumerGroups
             .ConfigureAwait(false);
 
     /// <summary>
+    /// Pauses a group on all members, or one of its workers, whose keys then move to the others.
+    /// The pause of a group is stored, and also applies to workers that start later. That of one
+    /// worker lasts until its node restarts. It waits up to 20 seconds for running handlers, so a
+    /// handler should not await the pause of its own group.
+    /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="worker">
+    /// The name of a running worker, or the name or DID of its node; null for the whole group.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The decision may still take effect.</param>
+    /// <returns>
+    /// True if all the workers that this node knows have followed. False if one has not yet, or if
+    /// another decision has replaced this one.
+    /// </returns>
+    /// <exception cref="GossipException">
+    /// pause-refused, worker-unknown, group-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<bool> PauseAsync(
+        string topic, string group, string? worker = null,
+        CancellationToken cancellationToken = default) =>
+        await _pausing.DecideAsync(IdOf(topic, group), worker, isPaused: true, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>
+    /// Ends the pause of a group, or that of one worker. A worker takes messages only while neither
+    /// it nor its group is paused.
+    /// </summary>
+    /// <inheritdoc cref="PauseAsync"/>
+    public async Task<bool> ResumeAsync(
+        string topic, string group, string? worker = null,
+        CancellationToken cancellationToken = default) =>
+        await _pausing.DecideAsync(IdOf(topic, group), worker, isPaused: false, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>
     /// Returns the messages that have failed on any worker and wait for their next attempt, the
     /// earliest failure first. It leaves out those that this node does not hold.
     /// </summary>
@@ -385,6 +425,7 @@ public sealed class ConsumerGroups
                 var causes = _groups.Directory.FindWorker(id)?.LastError is { } error
                     ? status.Problems.Append($"The last error of its handler was '{error}'.")
                     : status.Problems;
+                causes = causes.Concat(status.Notices);
                 unfinished.Add(
                     $"The consumer group '{status.Name}' of topic '{status.Topic}' has a lag of "
                     + $"{status.Lag}.{string.Concat(causes.Select(text => $" {text}"))}");
@@ -417,6 +458,11 @@ public sealed class ConsumerGroups
         var backlog = _node.Backlogs.MeasureAsync(view.Id, waiting, stop);
         return status with { Backlog = await backlog.ConfigureAwait(false) };
     }
+
+    private static string StateOf(GroupStatus worker) =>
+        !worker.IsPaused || worker.Role == WorkerRole.Leaving ? EnumText<WorkerRole>.Of(worker.Role)
+        : worker.Claims == 0 ? "paused"
+        : "pausing";
 
     private static bool IsKnown(GroupView view) =>
         view.State.Exists || !view.Workers.IsEmpty || view.Hold is not null;
@@ -549,11 +595,15 @@ public sealed class ConsumerGroups
             [
                 .. view.Workers.OrderBy(worker => worker.WorkerName, StringComparer.Ordinal)
                     .Select(worker => new GroupWorkerStatus(
-                        worker.WorkerName,
-                        worker.Node.ToString(),
-                        EnumText<WorkerRole>.Of(worker.Role),
-                        BitOperations.PopCount(worker.Granted))),
+                        worker.WorkerName, worker.Node.ToString(), StateOf(worker),
+                        BitOperations.PopCount(worker.Granted))
+                    {
+                        NodeName = worker.NodeName,
+                    }),
             ],
+            AreWorkersUnknown = !KnowsWorkers,
+            IsPaused = view.State.Pauses.IsGroupPaused,
+            Notices = [.. _groups.NoticesOf(view).Select(notice => $"{notice}")],
             Lag = _groups.LagOf(view.Id, view.State),
             Duplicates = view.State.Duplicates,
             LostEntries = view.State.LostEntries,

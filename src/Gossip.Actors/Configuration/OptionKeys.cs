@@ -74,6 +74,7 @@ internal static class OptionKeys
         new("admit-invited", Switch.OrNull("guests are accepted beside cluster members")),
         new("join-offers-from", ListOf<Did>(Identity)),
         new("groups-members-only", Switch),
+        new("start-workers-paused", Switch),
         new("trust.enabled", TrustSwitch),
         new("trust.known-min", Fraction),
         new("trust.partner-min", Fraction),

@@ -88,7 +88,17 @@ public sealed record ConsumerGroupOptions
     /// </summary>
     public bool SkipUnknownTypes { get; init; }
 
-    /// <summary>The name of this worker. The default is the node's DID.</summary>
+    /// <summary>
+    /// Whether this worker takes no message until it is resumed by its name, with
+    /// <see cref="ConsumerGroups.ResumeAsync"/>. Without a value,
+    /// <see cref="GossipOptions.StartWorkersPaused"/> decides.
+    /// </summary>
+    public bool? StartPaused { get; init; }
+
+    /// <summary>
+    /// The name of this worker. The default is the node's DID, in whose place displays show the
+    /// <see cref="GossipOptions.NodeName"/>.
+    /// </summary>
     public string? WorkerName { get; init; }
 
     /// <summary>

@@ -52,14 +52,32 @@ public sealed record ConsumerGroupStatus(string Topic, string Name)
 
     /// <summary>What hinders this node's worker and what to do about it; normally empty.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
+
+    /// <summary>Whether the whole group is paused. A single worker shows that in its state.
+    /// </summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>Describes a pause, and messages that wait without a worker.</summary>
+    public IReadOnlyList<string> Notices { get; init; } = [];
+
+    /// <summary>True in the viewer of a database, which does not store the workers.</summary>
+    internal bool AreWorkersUnknown { get; init; }
 }
 
 /// <summary>A worker of a consumer group.</summary>
 /// <param name="Name">See <see cref="ConsumerGroupOptions.WorkerName"/>.</param>
 /// <param name="Node">The DID of its node.</param>
-/// <param name="State"><c>joining</c>, <c>working</c> or <c>leaving</c>.</param>
+/// <param name="State">
+/// <c>joining</c>, <c>working</c>, <c>pausing</c> while its last handlers finish, <c>paused</c> or
+/// <c>leaving</c>.
+/// </param>
 /// <param name="Buckets">The number of the 64 buckets on which it works.</param>
-public sealed record GroupWorkerStatus(string Name, string Node, string State, int Buckets);
+public sealed record GroupWorkerStatus(string Name, string Node, string State, int Buckets)
+{
+    /// <summary>Its node's <see cref="GossipOptions.NodeName"/>; null if that is not known.
+    /// </summary>
+    public string? NodeName { get; init; }
+}
 
 /// <summary>The result of sending dead letters back.</summary>
 /// <param name="SentBack">The number of messages that the group will handle again.</param>

@@ -19,6 +19,12 @@ public sealed record FailingMessage(string Id, int Attempts)
     /// </summary>
     public DateTimeOffset? NextAttempt { get; init; }
 
+    /// <summary>
+    /// The first 400 bytes of the error of its last attempt. It is null if its worker runs release
+    /// 0.6.0, and for the later messages if hundreds have different errors.
+    /// </summary>
+    public string? LastError { get; init; }
+
     /// <summary>Whether it was given up, and waits for a worker to write its dead letter.</summary>
     public bool IsGivenUp { get; init; }
 }

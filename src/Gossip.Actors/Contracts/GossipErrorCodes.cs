@@ -100,6 +100,7 @@ public static class GossipErrorCodes
     public const string PassphraseExposed = "passphrase-exposed";
     public const string PassphraseInvalid = "passphrase-invalid";
     public const string PassphraseUnreadable = "passphrase-unreadable";
+    public const string PauseRefused = "pause-refused";
     public const string PayloadHeaderInvalid = "payload-header-invalid";
     public const string PayloadTooLarge = "payload-too-large";
     public const string PayloadsNone = "payloads-none";
@@ -152,5 +153,6 @@ public static class GossipErrorCodes
     public const string TrustNotCarried = "trust-not-carried";
     public const string TrustOff = "trust-off";
     public const string TtlInvalid = "ttl-invalid";
+    public const string WorkerUnknown = "worker-unknown";
     public const string WriteRefused = "write-refused";
 }

@@ -96,6 +96,12 @@ internal static class NodeProblemCodes
     /// <summary>This node's worker of a consumer group makes no progress.</summary>
     public const string GroupStuck = "group-stuck";
 
+    /// <summary>A notice that a consumer group, or one of its workers, is paused.</summary>
+    public const string GroupPaused = "group-paused";
+
+    /// <summary>A notice that a consumer group has waiting messages and no worker.</summary>
+    public const string GroupNoWorkers = "group-no-workers";
+
     /// <summary>A worker waits, because its group belongs to another application.</summary>
     public const string GroupOtherApplication = "group-other-application";
 

@@ -34,6 +34,12 @@ public sealed record NodeStatus(
     public ImmutableArray<NodeProblem> Problems { get; init; } = [];
 
     /// <summary>
+    /// What an operator should know although it can be intended, such as a paused consumer group.
+    /// A notice does not degrade the node. Its time is that of the first status that had it.
+    /// </summary>
+    public ImmutableArray<NodeProblem> Notices { get; init; } = [];
+
+    /// <summary>
     /// Describes connected peers that wait to be confirmed as members of a topic, and those that
     /// need an upgrade because they compute other rights.
     /// </summary>

@@ -271,6 +271,12 @@ public sealed record GossipOptions
     public bool GroupsMembersOnly { get; init; }
 
     /// <summary>
+    /// Whether this node's workers of consumer groups take no message until they are resumed, as in
+    /// the idle slot of a blue-green deployment. A group's option <c>StartPaused</c> overrides it.
+    /// </summary>
+    public bool StartWorkersPaused { get; init; }
+
+    /// <summary>
     /// PostgreSQL connection string of this node's own database, for its entries and its topic
     /// actors' state. The password belongs in <c>Passfile=…</c> or <c>PGPASSWORD</c>. Null: SQLite
     /// in the data directory.

@@ -25,7 +25,7 @@ internal static class OutboxSpans
         try
         {
             var serialized = serialize(topic, message);
-            MessageTracing.SetType(span, new Payload(default, [.. serialized.Headers]));
+            MessageTracing.Describe(span, new Payload(default, [.. serialized.Headers]));
             return serialized;
         }
         catch (Exception e)

@@ -30,13 +30,21 @@ internal static class MessageTracing
         ?.SetStatus(ActivityStatusCode.Error, failure.Message)
         .SetTag("error.type", (failure as GossipException)?.Code ?? failure.GetType().FullName);
 
-    /// <summary>Names the type of a span's messages, if they all have the same one.</summary>
-    public static void SetType(Activity? span, params ReadOnlySpan<Payload> payloads)
+    /// <summary>Names the type and the partition key that all messages of a span share.</summary>
+    public static void Describe(Activity? span, params ReadOnlySpan<Payload> payloads)
     {
-        if (span is { IsAllDataRequested: true }
-            && payloads.ToArray().Select(MessageTypes.NameOf).Distinct().ToList() is [{ } type])
+        if (span is { IsAllDataRequested: true } && payloads.ToArray() is var all)
         {
-            span.SetTag("messaging.gossip.message.type", type);
+            SetIfShared("messaging.gossip.message.type", MessageTypes.NameOf);
+            SetIfShared("messaging.gossip.message.key", each => each.HeaderOf(Buckets.KeyHeader));
+
+            void SetIfShared(string tag, Func<Payload, string?> valueOf)
+            {
+                if (all.Select(valueOf).Distinct().ToList() is [{ } value])
+                {
+                    span.SetTag(tag, value);
+                }
+            }
         }
     }
 
@@ -58,7 +66,7 @@ internal static class MessageTracing
         Func<T, string> idOf)
     {
         using var span = StartPublish(topic, payloads);
-        SetType(span, payloads.AsSpan());
+        Describe(span, payloads.AsSpan());
         try
         {
             var result = await publish().ConfigureAwait(false);
@@ -153,7 +161,7 @@ internal static class MessageTracing
             MessageBaggage.Restore(span, state);
         }
 
-        SetType(span, payloads.AsSpan());
+        Describe(span, payloads.AsSpan());
         return span?.SetTag(MessageId, payloads.Length == 1 ? firstId : null)
             .SetTag("messaging.consumer.group.name", group);
     }

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Wire;
 /// <summary>
 /// Encodes <see cref="BucketRecords"/> in two fields. The first has what release 0.6.0 reads, in 6
 /// bytes for a typical bucket and 32 KiB at most. The second has all attempts, in about 20 bytes
-/// for a failing message.
+/// for a failing message, and each different error once.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -19,10 +19,11 @@ namespace Gossip.Actors.Wire;
 /// <para>
 /// The second has, for each bucket with attempts or suspects, in ascending order: its number, the
 /// count of unnamed suspects, and the number of messages. For each message: its state plus flags (4
-/// if the key of a log follows, because it differs from the last; 8 if outputs follow at the end),
-/// its seq, its index, the counts of attempts and crashes, the time of the first failure, the
-/// signed distance to the next attempt, and the count and digest of outputs. Numbers are as in
-/// protobuf.
+/// if the key of a log follows, because it differs from the last; 8 if outputs follow; 16 if an
+/// error follows), its seq, its index, the counts of attempts and crashes, the time of the first
+/// failure, the signed distance to the next attempt, the count and digest of outputs, and the
+/// number of its error. Errors are numbered from 0 through all buckets, and the first use of a
+/// number is followed by the text. Numbers and texts are as in protobuf.
 /// </para>
 /// </remarks>
 internal static class BucketRecordsFormat
@@ -33,6 +34,7 @@ internal static class BucketRecordsFormat
     private const int StateBits = 3;
     private const int HasLog = 4;
     private const int HasOutputs = 8;
+    private const int HasError = 16;
 
     /// <summary>The most messages of a bucket in the first field.</summary>
     private const int AbridgedMax = 16;
@@ -46,18 +48,24 @@ internal static class BucketRecordsFormat
     public static ByteString Encode(BucketRecords records) =>
         Encode(records, static record => record.Version > 0, Write);
 
-    public static ByteString EncodeAttempts(BucketRecords records) => Encode(
-        records, static record => record.Version > 0 && !record.IsAbridged && HasDetails(record),
-        WriteAttempts);
+    public static ByteString EncodeAttempts(BucketRecords records)
+    {
+        Dictionary<string, int> errors = new(StringComparer.Ordinal);
+        return Encode(
+            records,
+            static record => record.Version > 0 && !record.IsAbridged && HasDetails(record),
+            (record, output) => WriteAttempts(record, output, errors));
+    }
 
     /// <exception cref="FormatException">A number is out of range.</exception>
     /// <exception cref="InvalidProtocolBufferException">The bytes are truncated.</exception>
     public static BucketRecords Decode(ByteString bytes, ByteString attempts)
     {
         var records = BucketRecords.None.All.ToBuilder();
+        List<string> errors = [];
         Decode(bytes, (bucket, input) => records[bucket] = ReadRecord(input));
         Decode(attempts, (bucket, input) => records[bucket] = records[bucket].Version > 0
-            ? ReadDetails(records[bucket], input, attempts.Length)
+            ? ReadDetails(records[bucket], input, attempts.Length, errors)
             : throw Malformed());
         return new(records.MoveToImmutable());
     }
@@ -115,7 +123,8 @@ internal static class BucketRecordsFormat
         }
     }
 
-    private static void WriteAttempts(BucketRecord record, CodedOutputStream output)
+    private static void WriteAttempts(
+        BucketRecord record, CodedOutputStream output, Dictionary<string, int> errors)
     {
         output.WriteInt32(record.Suspects);
         output.WriteInt32(record.Attempts.Length);
@@ -124,7 +133,7 @@ internal static class BucketRecordsFormat
         {
             var since = Math.Max(0, message.Since);
             output.WriteInt32((int)message.State | (message.Log == log ? 0 : HasLog)
-                | (message.Outputs > 0 ? HasOutputs : 0));
+                | (message.Outputs > 0 ? HasOutputs : 0) | (message.Error is null ? 0 : HasError));
             if (message.Log != log)
             {
                 log = message.Log;
@@ -143,10 +152,21 @@ internal static class BucketRecordsFormat
                 output.WriteInt32(Math.Min(message.Outputs, CountMax));
                 output.WriteFixed64(message.OutputsDigest);
             }
+
+            if (message.Error is { } error)
+            {
+                var isNew = errors.TryAdd(error, errors.Count);
+                output.WriteInt32(errors[error]);
+                if (isNew)
+                {
+                    output.WriteString(error);
+                }
+            }
         }
     }
 
-    private static BucketRecord ReadDetails(BucketRecord record, CodedInputStream input, int bytes)
+    private static BucketRecord ReadDetails(
+        BucketRecord record, CodedInputStream input, int bytes, List<string> errors)
     {
         var suspects = (int)ReadNumber(input, 0, BucketRecord.SuspectsMax);
         var count = (int)ReadNumber(
@@ -154,7 +174,7 @@ internal static class BucketRecordsFormat
         var messages = ImmutableArray.CreateBuilder<MessageAttempts>(count);
         for (var log = default(LogKey); messages.Count < count;)
         {
-            var flags = ReadNumber(input, 0, StateBits | HasLog | HasOutputs);
+            var flags = ReadNumber(input, 0, StateBits | HasLog | HasOutputs | HasError);
             log = (flags & HasLog) == 0 ? log : new(input.ReadFixed64(), input.ReadFixed32());
             var message = new MessageAttempts(
                 log, ReadSlot(input), (int)ReadNumber(input, 0, CountMax),
@@ -170,15 +190,27 @@ internal static class BucketRecordsFormat
                     message.Since + input.ReadSInt64(), 0, GroupStatusFormat.NumberMax),
                 Outputs = hasOutputs ? (int)ReadNumber(input, 1, CountMax) : 0,
                 OutputsDigest = hasOutputs ? input.ReadFixed64() : 0,
+                Error = (flags & HasError) == 0 ? null : ReadError(input, errors),
             });
         }
 
         return record with
         {
             Suspects = suspects,
-            Attempts = messages.MoveToImmutable(),
+            Attempts = [.. FailureText.Limit(messages)],
             IsAbridged = false,
         };
+    }
+
+    private static string ReadError(CodedInputStream input, List<string> errors)
+    {
+        var number = (int)ReadNumber(input, 0, errors.Count);
+        if (number == errors.Count)
+        {
+            errors.Add(LinkMessageDecoder.Text(input.ReadBytes().Memory, FailureText.BytesMax));
+        }
+
+        return errors[number];
     }
 
     private static BucketRecord ReadRecord(CodedInputStream input)

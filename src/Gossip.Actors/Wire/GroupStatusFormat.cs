@@ -17,6 +17,9 @@ internal static class GroupStatusFormat
     /// <summary>Holds 255 characters, at which a longer name is cut off.</summary>
     private const int ApplicationBytesMax = 4 * SeatSettings.ApplicationNameBytesMax;
 
+    /// <summary>The id of an entry in hexadecimal digits, a colon and an index.</summary>
+    private const int MessageIdBytesMax = 80;
+
     /// <summary>The missing messages, and the closed dead letters: about 860 logs.</summary>
     public const int OtherBytesMax = 16 * 1024;
 
@@ -128,6 +131,11 @@ internal static class GroupStatusFormat
             Since = (ulong)status.Since,
             OtherChanged = Encode(status.Changed.WithoutLogsOf(state.Progress), int.MaxValue),
             Stuck = status.Stuck,
+            Stalls = { status.Stalls.Select(Encode) },
+            Run = status.Run,
+            NodeName = ByteString.CopyFromUtf8(status.NodeName ?? ""),
+            Paused = status.IsPaused,
+            PausedAlone = status.IsPausedAlone,
         };
         var skipped = state.Epoch.Start?.Skipped ?? MessageFrontier.Empty;
         var isTruncated = message.State.Start?.Skipped.Length > SkippedBytesMax;
@@ -225,6 +233,15 @@ internal static class GroupStatusFormat
         Records = BucketRecordsFormat.Encode(state.Records),
         Attempts = BucketRecordsFormat.EncodeAttempts(state.Records),
         Commands = { state.Commands.All.Select(Encode) },
+        Pauses =
+        {
+            state.Pauses.All.Select(decision => new Proto.PauseDecision
+            {
+                Run = decision.Run,
+                Version = (ulong)Math.Min(decision.Version, NumberMax),
+                Paused = decision.IsPaused,
+            }),
+        },
         Selection = Encode(state.Types.Selection),
         SelectionVersion = (ulong)Math.Min(state.Types.Version, NumberMax),
         Owner = state.Owner is not { } owner ? null : new()
@@ -257,6 +274,27 @@ internal static class GroupStatusFormat
                 new(Number(command.Seq), (int)command.Index), Number(command.FailingSince),
                 command.GivesUp, Number(command.Time))
             : throw new FormatException("A command in a group's status is malformed.");
+
+    private static Proto.GroupStall Encode(GroupStall stall) => new()
+    {
+        Cause = (uint)stall.Cause,
+        Buckets = stall.Buckets,
+        Message = ByteString.CopyFromUtf8($"{stall.Message}"),
+        Label = ByteString.CopyFromUtf8(stall.Label),
+        Failing = stall.IsFailing,
+    };
+
+    private static GroupStall Decode(Proto.GroupStall stall)
+    {
+        var id = LinkMessageDecoder.Text(stall.Message.Memory, MessageIdBytesMax);
+        var label = LinkMessageDecoder.Text(stall.Label.Memory, GroupStall.LabelBytesMax);
+        return new((StallCause)stall.Cause, stall.Buckets)
+        {
+            Message = MessageReference.Parse(id),
+            Label = NodeName.IsPrintable(label) ? label : "",
+            IsFailing = stall.Failing,
+        };
+    }
 
     private static Proto.WorkerTypes Encode(TypeSelection types) =>
         new() { All = types.IsAll, Hashes = Pack(types.Types) };
@@ -303,6 +341,15 @@ internal static class GroupStatusFormat
                 ? (TopicCondition)status.Condition
                 : TopicCondition.Behind,
             Stuck = status.Stuck,
+            Stalls =
+            [
+                .. status.Stalls.Where(stall => stall.Cause < (uint)StallCause.Unassigned)
+                    .DistinctBy(stall => stall.Cause).Select(Decode),
+            ],
+            Run = status.Run,
+            NodeName = NodeName.Read(status.NodeName.Span),
+            IsPaused = status.Paused,
+            IsPausedAlone = status.PausedAlone,
             Claims = status.Claims,
             Granted = status.Granted,
             Declined = status.Declined,
@@ -354,6 +401,11 @@ internal static class GroupStatusFormat
             Records = records,
             Commands = FailureCommands.None
                 .Merge(new([.. state.Commands.Select(Decode)]), progress, records),
+            Pauses = GroupPauses.None.Merge(new(
+            [
+                .. state.Pauses.Select(
+                    each => new PauseDecision(each.Run, Number(each.Version), each.Paused)),
+            ])),
             Types = new(Number(state.SelectionVersion), Decode(state.Selection ?? new())),
             Owner = state.Owner is not { } owner
                 ? null

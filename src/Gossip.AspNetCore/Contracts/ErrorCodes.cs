@@ -25,13 +25,13 @@ internal static class ErrorCodes
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
                 "actor-unknown attestation-unknown entity-unknown entry-unknown member-unknown "
-                + "mqtt-client-unknown failing-message-unknown "
+                + "mqtt-client-unknown failing-message-unknown worker-unknown "
                 + "dead-letter-unknown group-unknown peer-unknown site-unknown topic-unknown"),
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "command-conflict cursor-other-node "
-                + "message-id-conflict mqtt-node-unreachable "
+                + "message-id-conflict mqtt-node-unreachable pause-refused "
                 + "dead-letter-unavailable group-in-use failing-message-refused give-ups-too-many "
                 + "latest-full latest-incomplete latest-topic-conflict "
                 + "force-required no-store removal-refused topic-in-memory topic-in-use "

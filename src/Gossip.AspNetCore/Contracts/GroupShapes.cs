@@ -15,19 +15,37 @@ internal sealed record GroupShape(
     /// <summary>The messages that have failed and will be tried again.</summary>
     public int FailingMessages { get; init; }
 
+    /// <summary>Whether the whole group is paused.</summary>
+    public bool Paused { get; init; }
+
+    /// <summary>Describes a pause, and messages that wait without a worker.</summary>
+    public string[] Notices { get; init; } = [];
+
+    /// <summary>True if the answer comes from a database, which does not store workers.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public bool? WorkersUnknown { get; init; }
+
     public static GroupShape Of(ConsumerGroupStatus group) => new(
-        group.Topic, group.Name,
-        [.. group.Workers.Select(w => new GroupWorkerShape(w.Name, w.Node, w.State, w.Buckets))],
+        group.Topic, group.Name, [.. group.Workers.Select(GroupWorkerShape.Of)],
         group.Lag, group.Duplicates, group.LostEntries, group.DeadLetters, group.DeadLetterTopic,
         [.. group.Problems])
     {
         Backlog = group.Backlog,
         Skipped = group.Skipped,
         FailingMessages = group.FailingMessages,
+        Paused = group.IsPaused,
+        Notices = [.. group.Notices],
+        WorkersUnknown = group.AreWorkersUnknown ? true : null,
     };
 }
 
-internal sealed record GroupWorkerShape(string Name, string Node, string State, int Buckets);
+internal sealed record GroupWorkerShape(
+    string Name, string Node, string State, int Buckets,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? NodeName = null)
+{
+    public static GroupWorkerShape Of(GroupWorkerStatus worker) =>
+        new(worker.Name, worker.Node, worker.State, worker.Buckets, worker.NodeName);
+}
 
 internal sealed record GroupsShape(GroupShape[] Groups);
 
@@ -114,16 +132,18 @@ internal sealed record FailingMessageShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Type,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? PartitionKey,
     [property: JsonIgnore(Condition = WhenWritingNull)] long? FailingSince,
-    [property: JsonIgnore(Condition = WhenWritingNull)] long? NextAttempt)
+    [property: JsonIgnore(Condition = WhenWritingNull)] long? NextAttempt,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? LastError = null)
 {
     public static FailingMessageShape Of(FailingMessage message) => new(
         message.Id, message.Attempts, message.IsGivenUp, message.TypeName, message.PartitionKey,
         message.FailingSince?.ToUnixTimeMilliseconds(),
-        message.NextAttempt?.ToUnixTimeMilliseconds());
+        message.NextAttempt?.ToUnixTimeMilliseconds(), message.LastError);
 }
 
 /// <summary>Whether a retry or a give-up is only stored so far, and waits for a worker.</summary>
-internal sealed record DecisionShape(bool Pending);
+internal sealed record DecisionShape(
+    bool Pending, [property: JsonIgnore(Condition = WhenWritingNull)] bool? WorkersUnknown = null);
 
 /// <summary>The result of sending dead letters back; see <see cref="DeadLetterRetry"/>.</summary>
 internal sealed record SentBackShape(

@@ -178,6 +178,7 @@ internal static class ResponseMapper
         {
             Name = status.Name,
             Problems = [.. status.Problems.Select(ProblemShape.Of)],
+            Notices = [.. status.Notices.Select(ProblemShape.Of)],
             PeerWarnings = [.. status.PeerWarnings],
             Unsent = UnsentShape.Of(status.Unsent),
             AccessWarnings = [.. status.AccessWarnings],

@@ -209,6 +209,9 @@ internal sealed record StatusShape(
 
     public required ProblemShape[] Problems { get; init; }
 
+    /// <summary>What an operator should know, although it does not degrade the node.</summary>
+    public ProblemShape[]? Notices { get; init; }
+
     /// <summary>Only a site has it.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public UnsentShape? Unsent { get; init; }

@@ -108,7 +108,7 @@ public sealed class GroupCommandTests : IDisposable
         var (list, retry, giveUp) = (remedies[0], remedies[1], remedies[2]);
 
         Assert.Matches(
-            $@"^2\S+Z  {id}  type=placed  key=a\\x1b\[2J b  attempts=1  next=2\S+Z\n$",
+            $@"^2\S+Z  {id}  type=placed  key=a\\x1b\[2J b  attempts=1  next=2\S+Z  IOEx.*\n$",
             await RunAsync(rig, list));
         Assert.Matches(@"FAILING\nnews .* 1\n", await RunAsync(rig, "group", "list"));
         Assert.Equal("the message's worker will retry it now\n", await RunAsync(rig, retry));
@@ -120,7 +120,7 @@ public sealed class GroupCommandTests : IDisposable
         await UntilAsync(group => group.Workers.Count == 0);
         Assert.StartsWith("no worker has the message", await RunAsync(rig, retry));
         Assert.StartsWith("the message is not a dead letter yet", await RunAsync(rig, giveUp));
-        Assert.EndsWith("attempts=2  given up\n", await RunAsync(rig, list));
+        Assert.Contains("attempts=2  given up  IOException: ", await RunAsync(rig, list));
         Assert.Contains("failing-message-refused", await RefusalAsync(retry));
         await using var next = await JoinAsync();
         await UntilAsync(group => group is { DeadLetters: 1, FailingMessages: 0 });
@@ -155,6 +155,53 @@ public sealed class GroupCommandTests : IDisposable
                where quoted.StartsWith("gossip ", StringComparison.Ordinal)
                select quoted.Split(' ')[1..],
         ];
+    }
+
+    [Fact]
+    [Row("G58")]
+    public async Task A_group_or_one_worker_is_paused_and_resumed_and_shown_as_a_notice()
+    {
+        await using var rig =
+            await ApiRig.StartAsync(new(), with: o => o with { NodeName = "blue" });
+        await rig.Node.PublishAsync("news", "a");
+        var worker = await rig.Node.Groups.JoinAsync(
+            "news", "g", new() { JoinTimeout = TimeSpan.Zero, StartPaused = true });
+        string[] pause = ["group", "pause", "news", "g"], resume = ["group", "resume", "news", "g"];
+        string[] blue = ["--worker", "blue"], api = ["--api", rig.Server.Address];
+
+        Assert.Equal("paused group 'g' of 'news'\n", await RunAsync(rig, pause));
+        Assert.Matches(@"\nblue +paused +0 ", await RunAsync(rig, "group", "show", "news", "g"));
+        var status = await RunAsync(rig, "status");
+        Assert.Matches(@"\nnotice .*gossip group resume news g \[group-paused\]", status);
+        Assert.DoesNotContain("degraded", status);
+        await RunAsync(rig, "bugreport", "--out", _file);
+        var report = await File.ReadAllTextAsync(_file);
+        Assert.Contains("group-paused", report);
+        Assert.DoesNotContain("group resume", report);
+
+        var (code, _, error) = await InProcess.RunAsync([.. resume, .. blue, .. api]);
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Contains("the whole group is paused", error);
+        Assert.Contains("\"paused\":false", await RunAsync(rig, [.. resume, "--json"]));
+        var fetched = Assert.Single(await worker.FetchAsync(1, GossipProcess.Deadline));
+        await worker.ReleaseAsync([fetched.Token]);
+
+        Assert.Equal(
+            "paused worker 'blue' of group 'g' of 'news'\n",
+            await RunAsync(rig, [.. pause, .. blue]));
+        (_, _, error) = await InProcess.RunAsync([.. resume, .. api]);
+        Assert.Contains("gossip group resume news g --worker blue", error);
+        foreach (var unknown in new[] { "green", "", "blue&x=1" })
+        {
+            (code, _, error) =
+                await InProcess.RunAsync([.. pause, "--worker", unknown, "--json", .. api]);
+            Assert.Equal(ExitCode.Refused, code);
+            Assert.Contains("worker-unknown", error);
+        }
+
+        Assert.False(rig.Node.Groups.Find("news", "g")!.IsPaused);
+        await worker.DisposeAsync();
+        Assert.Contains("[group-no-workers]", await RunAsync(rig, "status"));
     }
 
     [Fact]

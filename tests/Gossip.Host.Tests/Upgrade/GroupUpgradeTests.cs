@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -85,6 +86,33 @@ public sealed partial class GroupUpgradeTests : IDisposable
                 && await worker.FigureAsync("lag") == 0
                 && await worker.FigureAsync("deadLetters") > 0;
         });
+    }
+
+    [Theory]
+    [Row("G58")]
+    [WithRelease(Builds.LastRelease)]
+    public async Task An_old_worker_is_never_reported_as_paused(string release)
+    {
+        using var old = await RunningBuild.StartAsync(release, DataOf("old"));
+        await using var cluster = new Cluster(onDisk: false);
+        var current = await cluster.StartAsync(
+            "current", o => o with { Bootstrap = [old.Listen] });
+        await using var own = await current.Groups.JoinAsync(Topic, HttpWorker.Group);
+        Assert.True(await current.Groups.PauseAsync(Topic, HttpWorker.Group));
+        var worker = new HttpWorker(old);
+
+        await old.UntilAsync("a warning about the old worker", async () =>
+        {
+            await PublishAsync(old);
+            await worker.WorkAsync();
+            return worker.Handled.Count > 0 && current.Groups.Find(Topic, HttpWorker.Group)!
+                .Problems.Any(problem => problem.Contains("although the group is paused"));
+        });
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => current.Groups.PauseAsync(Topic, HttpWorker.Group));
+        Assert.Equal(GossipErrorCodes.PauseRefused, refusal.Code);
+        Assert.True(await current.Groups.ResumeAsync(Topic, HttpWorker.Group));
     }
 
     [Theory]

@@ -51,6 +51,7 @@ public sealed class FailingMessageTests
 
         var first = Assert.Single(await ListAsync(b));
         Assert.Equal((id, "k", 1), (first.Id, first.PartitionKey, first.Attempts));
+        Assert.Equal("TimeoutException: The provider is down.", first.LastError);
         Assert.Equal(Options.RetryDelay, first.NextAttempt - first.FailingSince);
         foreach (var other in new[] { sent[1].Id, "", $"{new string('0', 64)}:0" })
         {
@@ -72,6 +73,26 @@ public sealed class FailingMessageTests
         await b.Groups.RetryDeadLetterAsync(Topic, Group, id);
         await _rig.FinishedAsync(2, a, b);
         Assert.Equal(["later", "bad"], _rig.Messages);
+    }
+
+    [Fact]
+    [Row("G58")]
+    public async Task The_last_error_survives_a_restart_and_goes_with_an_erased_message()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var id = (await FailAndLeaveAsync(node, 1))[0];
+        await cluster.StopAsync(node);
+        node = await cluster.StartAsync("a", null);
+        Assert.Contains("The provider is down.", Assert.Single(await ListAsync(node)).LastError);
+
+        await node.EraseAsync(id);
+        Assert.Empty(await ListAsync(node));
+
+        await _rig.JoinAsync(node, "a", Options);
+        await GroupRig.UntilAsync(
+            () => node.Groups.ViewOf(Topic, Group)!.State.Records.All.All(r => r.Attempts.IsEmpty),
+            () => "the state still has the error");
     }
 
     [Fact]

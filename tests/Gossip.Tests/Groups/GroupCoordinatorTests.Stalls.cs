@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Tests.Groups;
 
@@ -160,7 +161,32 @@ public sealed partial class GroupCoordinatorTests
             .OfType<GroupEffect.Locate>().Single();
         Tell(new GroupSignal.Located(Group, locate.Request, 0));
 
-        Assert.Equal(~locate.Buckets, AssertBecomesStuck(StallCause.Unassigned).Buckets);
+        var stall = AssertBecomesStuck(StallCause.Unassigned);
+        Assert.Equal(~locate.Buckets, stall.Buckets);
+        Assert.Contains("PinnedWorkers", RemedyFor(stall));
+        Assert.DoesNotContain("PinnedWorkers", RemedyFor(stall with { IsPinned = false }));
+
+        static string RemedyFor(GroupStall stall) => GroupProblemText.ProblemOf(
+            new(Group, GroupState.None, [], default) { Stalls = [stall] }, new("news")).Remedy;
+    }
+
+    [Fact]
+    [Row("G58")]
+    public void The_buckets_of_a_paused_pinned_worker_are_not_reported()
+    {
+        var settings = Join().Settings with { Name = "a", Pinned = ["a", "b"] };
+        Tell(Join() with { Settings = settings });
+        Tell(Heard(StatusOfPeer(1) with
+        {
+            WorkerName = "b",
+            Role = WorkerRole.Joining,
+            IsPaused = true,
+            Claims = 0,
+            Granted = 0,
+            Lifetime = TimeSpan.FromHours(1),
+        }));
+
+        Assert.DoesNotContain(StallsDuring(100), stall => stall.Cause == StallCause.Unassigned);
     }
 
     [Fact]

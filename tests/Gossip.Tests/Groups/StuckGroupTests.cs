@@ -55,6 +55,33 @@ public sealed class StuckGroupTests
     }
 
     [Fact]
+    [Row("G58")]
+    public async Task Every_member_and_the_log_name_the_worker_the_type_and_the_key()
+    {
+        await using var cluster = new Cluster(onDisk: false) { Logs = _log };
+        var a = await cluster.StartAsync("a", options => options with { NodeName = "billing-1" });
+        var b = await cluster.StartAsync("b", null, a);
+        var sent = await a.PublishAsync("news", "bad"u8.ToArray(), new()
+        {
+            PartitionKey = "order\n123",
+            Headers = new Dictionary<string, string> { ["content-type"] = "text/x; type=placed" },
+        });
+        var named = $"{sent.Id} (type 'placed', key 'order?123')";
+
+        await a.Groups.JoinAsync<ReadOnlyMemory<byte>>(
+            "news", "invoicing", (_, _) => throw new TimeoutException(), Options);
+
+        await _rig.UntilAsync(b, status => status.Problems.Any(p => p.StartsWith(
+            $"Worker 'billing-1' is stuck for some keys. Message {named} keeps being retried",
+            StringComparison.Ordinal)));
+        Assert.Contains(named, a.ConsumerFault());
+        Assert.NotEmpty(_log.With($"failed to handle message {named}"));
+        await b.Groups.GiveUpFailingMessageAsync("news", "invoicing", sent.Id);
+        await GroupRig.UntilAsync(
+            () => _log.With($"gave up on message {named}") is [_], () => "nothing is logged");
+    }
+
+    [Fact]
     public async Task A_missing_message_is_not_reported_as_blocking_all_buckets()
     {
         await using var cluster = new Cluster(onDisk: false);

@@ -78,6 +78,22 @@ public sealed class SpanTests : IDisposable
     }
 
     [Fact]
+    [Row("G58")]
+    public async Task A_span_names_the_partition_key_that_all_its_messages_have()
+    {
+        const string Tag = "messaging.gossip.message.key";
+        await using var node = await StartAsync();
+        await node.PublishAsync(Topic.Value, "a", new() { PartitionKey = "order-123" });
+        var keyed = Assert.Single(Assert.Single(await node.ReadAsync(Topic, 0, 10)).Payloads);
+
+        Assert.Equal("order-123", Assert.Single(_spans).GetTagItem(Tag));
+        using var one = MessageTracing.StartProcess(Topic.Value, [keyed], "id");
+        using var mixed = MessageTracing.StartProcess(Topic.Value, [keyed, Text("b")], "id");
+        Assert.Equal("order-123", one!.GetTagItem(Tag));
+        Assert.Null(mixed!.GetTagItem(Tag));
+    }
+
+    [Fact]
     public async Task A_batch_without_room_for_all_contexts_is_published_with_one()
     {
         await using var node = await StartAsync();

@@ -42,6 +42,26 @@ public sealed class SeparateDatabaseTests(PostgresServer server) : IClassFixture
     }
 
     [StoreFact]
+    [Row("G58")]
+    public async Task An_instance_gives_other_services_time_to_connect_before_it_misses_them()
+    {
+        await using var shop = new Instances(await server.CreateDatabaseAsync())
+        {
+            Warnings = new() { Level = LogLevel.Information },
+        };
+        var wait = TimeSpan.FromSeconds(6);
+        var node = await shop.StartAsync(options => options with
+        {
+            MemberSecret = Secret,
+            Times = options.Times with { CatchUpTimeout = wait },
+        });
+
+        await UntilAsync(() => shop.Warnings.With("reaches no other") is [_], "nothing is logged");
+
+        Assert.True(node.Status().UptimeMilliseconds >= wait.TotalMilliseconds);
+    }
+
+    [StoreFact]
     public async Task An_instance_that_reaches_no_other_application_says_so()
     {
         await using var shop = new Instances(await server.CreateDatabaseAsync())

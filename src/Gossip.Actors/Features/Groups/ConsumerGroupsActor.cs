@@ -110,9 +110,10 @@ internal sealed class ConsumerGroupsActor(
                 Node.Logger.GroupHasProblem(
                     id.Name, topics.NameOf(id.Topic), GroupLog.Describe(warning));
                 break;
-            case GroupEffect.ReportSlowSuspect(var id, var (_, _, entry, index)):
+            case GroupEffect.ReportSlowSuspect(var id, var slow):
                 Node.Logger.SuspectIsSlow(
-                    id.Name, topics.NameOf(id.Topic), MessageOrigin.IdOf(entry.Entry.Id, index));
+                    id.Name, topics.NameOf(id.Topic), LocalWorker.IdOf(slow),
+                    MessageLabel.Of(slow));
                 break;
             case GroupEffect.ReportLoss(var id, var entries):
                 Node.Logger.GroupLostEntries(id.Name, topics.NameOf(id.Topic), entries);

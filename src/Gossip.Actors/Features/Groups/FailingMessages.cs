@@ -46,6 +46,7 @@ internal sealed class FailingMessages(StoreAccess storage, GroupTopicReader read
                     PartitionKey = payload.HeaderOf(Buckets.KeyHeader),
                     FailingSince = hasTimes ? TimeOf(failed.Since) : null,
                     NextAttempt = hasTimes ? TimeOf(failed.RetryAt) : null,
+                    LastError = failed.Error,
                     IsGivenUp = givenUp.Contains((failed.Log, failed.Slot)),
                 };
             }

@@ -15,7 +15,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
     public const int SentBackMax = 1000;
 
     /// <summary>Enough for a takeover, and less than clients and proxies wait.</summary>
-    private static readonly TimeSpan GiveUpPatience = 2 * WorkerSettings.DefaultTimeout;
+    public static readonly TimeSpan WorkerPatience = 2 * WorkerSettings.DefaultTimeout;
 
     private static readonly TimeSpan GiveUpPollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -78,6 +78,12 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
         InTurnAsync(
             async () =>
             {
+                // The viewer of the database may have just begun an epoch.
+                if (groups.Seats is { } seats && seats.Covers(id.Topic))
+                {
+                    await seats.MergeGroupsAsync(id.Topic).WaitAsync(stop).ConfigureAwait(false);
+                }
+
                 await WaitForWorkersAsync(id, stop).ConfigureAwait(false);
                 var selected = await SelectAsync(id, message, stop).ConfigureAwait(false);
                 return await SendBackAsync(id, selected, stop).ConfigureAwait(false);
@@ -124,8 +130,8 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
                 return true;
             }
 
-            if ((isPending && WorkersOf(id).IsEmpty)
-                || node.Time.GetElapsedTime(began) > GiveUpPatience)
+            if ((isPending && WorkersOf(id).All(worker => worker.IsPaused))
+                || node.Time.GetElapsedTime(began) > WorkerPatience)
             {
                 return isPending ? false : throw new GossipException(
                     GossipErrorCodes.FailingMessageUnknown,
@@ -259,47 +265,20 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
     /// Progress counts only in its own epoch and the next one. So a retry waits until the workers
     /// have reported in the epoch of the previous retry, or for as long as they may be silent.
     /// </summary>
-    private async Task WaitForWorkersAsync(GroupId id, CancellationToken stop)
-    {
-        try
-        {
-            await UntilAllFollowAsync().WaitAsync(WorkerSettings.DefaultTimeout, node.Time, stop)
-                .ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            // The work that such a worker has not reported runs again, as after a crash.
-        }
-        catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
-        {
-            throw CallErrors.Stopped;
-        }
-
-        async Task UntilAllFollowAsync()
-        {
-            var changed = groups.Directory.NextChange;
-            while (groups.Directory.Find(id)?.View is { } view
-                && view.Workers.Any(worker => !worker.State.Epoch.Is(view.State.Epoch)))
-            {
-                await changed.WaitAsync(node.Stopping).ConfigureAwait(false);
-                changed = groups.Directory.NextChange;
-            }
-        }
-    }
+    /// <remarks>The work that such a worker has not reported runs again, as after a crash.
+    /// </remarks>
+    private Task WaitForWorkersAsync(GroupId id, CancellationToken stop) =>
+        groups.Directory.WaitAsync(
+            id, view => view.Workers.All(worker => worker.State.Epoch.Is(view.State.Epoch)),
+            WorkerSettings.DefaultTimeout, stop);
 
     private Task CloseAsync(GroupId id, List<FailedMessage> messages, CancellationToken stop) =>
         messages.Count == 0
             ? Task.CompletedTask
             : ChangeAsync(call => new GroupCall.Discard(id, call, LettersOf(messages)), stop);
 
-    private async Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop)
-    {
-        await groups.CallAsync<int>(change).WaitAsync(stop).ConfigureAwait(false);
-        if (await groups.Directory.FlushAsync().WaitAsync(stop).ConfigureAwait(false) is { } error)
-        {
-            throw error;
-        }
-    }
+    private Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop) =>
+        groups.ChangeAsync(change, stop);
 
     private async Task<T> InTurnAsync<T>(Func<Task<T>> change, CancellationToken stop)
     {

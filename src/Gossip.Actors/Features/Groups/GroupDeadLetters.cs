@@ -127,7 +127,8 @@ internal sealed class GroupDeadLetters(
                 delivery.Entry.Payloads[delivery.Index], failure, target.Name);
             await publisher.PublishAsync(target.Id, [letter], new(), default).ConfigureAwait(false);
             node.Logger.DeadLetterWritten(
-                group.Name, source, id, delivery.Attempt, target.Name, error);
+                group.Name, source, id, MessageLabel.Of(delivery), delivery.Attempt, target.Name,
+                error);
             return DeliveryOutcome.Handled;
         }
         catch (GossipException e)

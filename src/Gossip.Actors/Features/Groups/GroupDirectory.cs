@@ -47,6 +47,31 @@ internal sealed class GroupDirectory(
 
     public LocalWorker? FindWorker(GroupId id) => _workers.GetValueOrDefault(id);
 
+    /// <summary>Waits until a group meets a condition, is forgotten, or the time is over.</summary>
+    /// <exception cref="GossipException">stopped.</exception>
+    public async Task WaitAsync(
+        GroupId id, Predicate<GroupView> condition, TimeSpan patience, CancellationToken stop)
+    {
+        using var late = new CancellationTokenSource(patience, node.Time);
+        using var either =
+            CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token, node.Stopping);
+        try
+        {
+            for (var changed = NextChange; Find(id)?.View is { } view && !condition(view);)
+            {
+                await changed.WaitAsync(either.Token).ConfigureAwait(false);
+                changed = NextChange;
+            }
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            if (node.Stopping.IsCancellationRequested)
+            {
+                throw CallErrors.Stopped;
+            }
+        }
+    }
+
     public IEnumerable<string> ProblemsOf(GroupView view) =>
         GroupProblemText.Describe(view, topics.NameOf(view.Id.Topic), node.Self.Did);
 
@@ -153,6 +178,12 @@ internal sealed class GroupDirectory(
             }
         }
 
+        if (FindOwn(view) is { } own && own.IsPaused != (FindOwn(before)?.IsPaused == true))
+        {
+            node.Logger.PauseChanged(
+                view.Id.Name, topics.NameOf(view.Id.Topic), own.IsPaused ? "paused" : "resumed");
+        }
+
         _changed.Beat();
     }
 
@@ -186,6 +217,9 @@ internal sealed class GroupDirectory(
     public Task StopPatternWorkersAsync(TopicId topic) => Task.WhenAll(
         Workers.Where(worker => worker.Id.Topic == topic && worker.BelongsToPattern)
             .Select(worker => worker.LeaveAsync()));
+
+    private GroupStatus? FindOwn(GroupView view) =>
+        view.Workers.FirstOrDefault(worker => worker.Node == node.Self.Did);
 
     private GroupView NameRunningMessages(GroupView view)
     {

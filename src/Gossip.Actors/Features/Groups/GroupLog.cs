@@ -7,11 +7,11 @@ namespace Gossip.Actors.Runtime;
 internal static partial class GroupLog
 {
     [LoggerMessage(EventId = 280, Message =
-        "Consumer group '{group}' of topic '{topic}' failed to handle message {id} in attempt "
-        + "{attempt}. {outlook}")]
+        "Consumer group '{group}' of topic '{topic}' failed to handle message {id}{label} in "
+        + "attempt {attempt}. {outlook}")]
     public static partial void HandlerFailed(
-        this ILogger logger, LogLevel level, string group, TopicName topic, string id, int attempt,
-        string outlook, Exception error);
+        this ILogger logger, LogLevel level, string group, TopicName topic, string id, string label,
+        int attempt, string outlook, Exception error);
 
     [LoggerMessage(EventId = 1590, Message =
         "Consumer group '{group}' of topic '{topic}' failed to handle a batch of {count} messages, "
@@ -28,10 +28,10 @@ internal static partial class GroupLog
         this ILogger logger, string group, TopicName topic, Exception error);
 
     [LoggerMessage(281, LogLevel.Error,
-        "Consumer group '{group}' of topic '{topic}' gave up on message {id} in attempt "
+        "Consumer group '{group}' of topic '{topic}' gave up on message {id}{label} in attempt "
         + "{attempts}, and wrote it to the topic '{deadLetterTopic}'. The error was: {error}")]
     public static partial void DeadLetterWritten(
-        this ILogger logger, string group, TopicName topic, string id, int attempts,
+        this ILogger logger, string group, TopicName topic, string id, string label, int attempts,
         TopicName deadLetterTopic, string error);
 
     [LoggerMessage(282, LogLevel.Error,
@@ -55,10 +55,10 @@ internal static partial class GroupLog
     public static partial void GroupStateDamaged(this ILogger logger, string group);
 
     [LoggerMessage(286, LogLevel.Warning,
-        "Consumer group '{group}' of topic '{topic}' runs message {id} again (attempt {attempt}). "
-        + "A worker ended while only this message was running.")]
+        "Consumer group '{group}' of topic '{topic}' runs message {id}{label} again (attempt "
+        + "{attempt}). A worker ended while only this message was running.")]
     public static partial void AttemptInterrupted(
-        this ILogger logger, string group, TopicName topic, string id, int attempt);
+        this ILogger logger, string group, TopicName topic, string id, string label, int attempt);
 
     [LoggerMessage(287, LogLevel.Warning,
         "Consumer group '{group}' of topic '{topic}' skips message {id} and others like it. "
@@ -67,11 +67,12 @@ internal static partial class GroupLog
         this ILogger logger, string group, TopicName topic, string id, string reason);
 
     [LoggerMessage(290, LogLevel.Warning,
-        "Consumer group '{group}' of topic '{topic}' does not know the type of message {id}. Such "
-        + "messages fail, and delay the later ones with their keys. If the group does not need "
-        + "them, register it with WithEventHandler, or set its option SkipUnknownTypes.")]
+        "Consumer group '{group}' of topic '{topic}' does not know the type of message "
+        + "{id}{label}. Such messages fail, and delay the later ones with their keys. If the group "
+        + "does not need them, register it with WithEventHandler, or set its option "
+        + "SkipUnknownTypes.")]
     public static partial void GroupFailsAtUnknownType(
-        this ILogger logger, string group, TopicName topic, string id);
+        this ILogger logger, string group, TopicName topic, string id, string label);
 
     [LoggerMessage(291, LogLevel.Error,
         "The function IsPermanentFailure of consumer group '{group}' of topic '{topic}' has thrown "
@@ -92,26 +93,32 @@ internal static partial class GroupLog
         this ILogger logger, string group, TopicName topic, int limit);
 
     [LoggerMessage(650, LogLevel.Warning,
-        "Consumer group '{group}' of topic '{topic}' has been running message {id} alone for six "
-        + "times WorkerTimeout. Other messages no longer wait for it, except those with its key.")]
+        "Consumer group '{group}' of topic '{topic}' has been running message {id}{label} alone "
+        + "for six times WorkerTimeout. Other messages no longer wait for it, except those with "
+        + "its key.")]
     public static partial void SuspectIsSlow(
-        this ILogger logger, string group, TopicName topic, string id);
+        this ILogger logger, string group, TopicName topic, string id, string label);
 
     [LoggerMessage(723, LogLevel.Information,
-        "Consumer group '{group}' of topic '{topic}' canceled the handler of message {id}, because "
-        + "its worker is leaving. The message will be handled again. A handler gets LeaveTimeout "
-        + "to finish. At shutdown, it gets at most half of HostOptions.ShutdownTimeout, or else "
-        + "times.handler-stop-timeout or a quarter of times.stop-timeout. To give it more, raise "
-        + "the limit that applies.")]
+        "Consumer group '{group}' of topic '{topic}' canceled the handler of message {id}{label}, "
+        + "because its worker is leaving. The message will be handled again. A handler gets "
+        + "LeaveTimeout to finish. At shutdown, it gets at most half of "
+        + "HostOptions.ShutdownTimeout, or else times.handler-stop-timeout or a quarter of "
+        + "times.stop-timeout. To give it more, raise the limit that applies.")]
     public static partial void HandlerCanceled(
-        this ILogger logger, string group, TopicName topic, string id);
+        this ILogger logger, string group, TopicName topic, string id, string label);
 
     [LoggerMessage(722, LogLevel.Warning,
-        "Consumer group '{group}' of topic '{topic}' abandoned the handler of message {id}, which "
-        + "did not return when its worker left. The message will be handled again. Make the "
+        "Consumer group '{group}' of topic '{topic}' abandoned the handler of message {id}{label}, "
+        + "which did not return when its worker left. The message will be handled again. Make the "
         + "handler observe its cancellation token.")]
     public static partial void HandlerAbandoned(
-        this ILogger logger, string group, TopicName topic, string id);
+        this ILogger logger, string group, TopicName topic, string id, string label);
+
+    [LoggerMessage(292, LogLevel.Information,
+        "This node's worker of consumer group '{group}' of topic '{topic}' is {state}.")]
+    public static partial void PauseChanged(
+        this ILogger logger, string group, TopicName topic, string state);
 
     [LoggerMessage(422, LogLevel.Debug,
         "Consumer group '{group}' of topic '{topic}' has the filter {filter}. Other messages count "

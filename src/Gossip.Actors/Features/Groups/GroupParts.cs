@@ -8,6 +8,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class GroupParts
 {
     private readonly MachineCalls _calls;
+    private readonly CarriedTopics _topics;
 
     public GroupParts(
         NodeContext node, NodeJobs jobs, StoreAccess storage, DeliveryWatermarks watermarks,
@@ -24,7 +25,9 @@ internal sealed class GroupParts
             node, jobs, storage, topics, administration, publisher, Reader, watermarks, CatchUp);
         Failing = new(storage, Reader);
         Directory = new(node, jobs, storage.Store, topics, DeadLetters);
+        Run = Buckets.HashOf($"{node.Self.Did} {node.Now.UnixMilliseconds}") | 1;
         _calls = calls;
+        _topics = topics;
     }
 
     public NodeJobs Jobs { get; }
@@ -56,6 +59,11 @@ internal sealed class GroupParts
     /// </summary>
     public Func<GroupCall, Task>? StoreDecision { get; set; }
 
+    public bool KnowsWorkers => StoreDecision is null;
+
+    /// <inheritdoc cref="WorkerSettings.Run"/>
+    public ulong Run { get; }
+
     public static GroupParts Build(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
         TopicConditions conditions, IPeerExpectations expectations, IPeerFloors peers,
@@ -72,6 +80,7 @@ internal sealed class GroupParts
         var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
         frame.Problems.AddSource(directory.FindProblems);
         frame.Problems.AddSource(directory.FindIsolated);
+        frame.Problems.AddNotices(() => directory.All.SelectMany(g => groups.NoticesOf(g.View)));
         frame.Problems.AddSource(() => directory.Workers
             .Select(worker => worker.MissingKeys
                 .FindProblem(worker.Id.Name, worker.Topic, frame.Facts.Seats?.List))
@@ -104,11 +113,26 @@ internal sealed class GroupParts
 
     public long LagOf(GroupId id, GroupState state) => WaitingFor(id, state).CountEntries();
 
+    public IEnumerable<NodeProblem> NoticesOf(GroupView view) => GroupNotices.Of(
+        view, _topics.NameOf(view.Id.Topic),
+        isUnattended: KnowsWorkers && view is { State.Exists: true, Workers: [], Hold: null }
+            && view.Id.ExpectsDeadLetters && LagOf(view.Id, view.State) > 0);
+
     /// <summary>Calls the <see cref="GroupCoordinator"/>.</summary>
     /// <exception cref="GossipException">groups-too-many, topic-busy, stopped.</exception>
     public Task<T> CallAsync<T>(Func<CallId, GroupCall> call) => StoreDecision is null
         ? _calls.CallAsync<T>(new MachineId.Groups(), call)
         : DecideAsync<T>(call(default));
+
+    /// <summary>Changes the state of a group, and waits until that is stored.</summary>
+    public async Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop)
+    {
+        await CallAsync<int>(change).WaitAsync(stop).ConfigureAwait(false);
+        if (await Directory.FlushAsync().WaitAsync(stop).ConfigureAwait(false) is { } error)
+        {
+            throw error;
+        }
+    }
 
     private async Task<T> DecideAsync<T>(GroupCall call)
     {

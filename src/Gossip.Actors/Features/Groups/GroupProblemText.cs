@@ -1,4 +1,3 @@
-using System.Numerics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
@@ -8,8 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Describes what hinders the workers of a group, and what to do about it.</summary>
 internal static class GroupProblemText
 {
-    /// <summary>More numbers would hide the rest of the sentence.</summary>
-    private const int BucketsNamedMax = 8;
+    private const string ForSomeKeys = "for some keys";
 
     /// <summary>
     /// A node cannot know the bucket of a message that it lacks, and goes on with all others.
@@ -21,9 +19,11 @@ internal static class GroupProblemText
         .. view.Hold is null ? [] : new[] { $"{ProblemOf(view, topic)}" },
         .. view.Stalls.Select(stall => Explain(stall, topic, view.Id.Name))
             .Select(stall => $"{stall.Message} {stall.Remedy}"),
-        .. view.Workers.Where(worker => worker.Stuck != 0 && worker.Node != self).Select(worker =>
-            $"Worker '{worker.WorkerName}' is stuck {PlaceOf(worker, view.State)}. For the cause, "
-            + "read the log of its node or run 'gossip group show' there."),
+        .. view.Workers.Where(worker => worker.Stuck != 0 && worker.Node != self)
+            .SelectMany(worker => DescribeStalls(worker, view, topic)),
+        .. view.Workers.Where(worker => worker.Run == 0 && view.State.Pauses.IsGroupPaused)
+            .Select(worker => $"Worker '{worker.ShownName}' runs release 0.6.0, and takes messages "
+                + "although the group is paused. Upgrade or stop its instance."),
         .. GroupLog.Describe(view.Problems),
         .. view.Workers.Where(worker => worker.Condition != TopicCondition.Current)
             .Select(DescribeCondition),
@@ -84,9 +84,9 @@ internal static class GroupProblemText
     };
 
     private static (string Message, string Remedy) Explain(
-        GroupStall stall, TopicName topic, string group)
+        GroupStall stall, TopicName topic, string group, string subject = "Work")
     {
-        var id = stall.Message;
+        var id = $"{stall.Message}{stall.Label}";
         var (cause, remedy) = stall.Cause switch
         {
             StallCause.Held => (
@@ -95,8 +95,8 @@ internal static class GroupProblemText
                 + "StuckAfter."),
             StallCause.Retried => (
                 $"Message {id} keeps being retried, and the later messages with its key wait.",
-                "Fix the error, which this node's log or the client shows. The message becomes a "
-                + "dead letter after twelve hours, or after MaxAttempts failures if that is set."),
+                "Fix the error. The message becomes a dead letter after twelve hours, or after "
+                + "MaxAttempts failures if that is set."),
             StallCause.TooManyWaiting => (
                 "So many messages wait for others that have failed or are slow that all keys there "
                 + $"wait. The limit is {MessagePicker.WaitingMax} messages for the whole group.",
@@ -110,62 +110,67 @@ internal static class GroupProblemText
                 "Give all workers of the group the same types and options."),
             StallCause.Store => (
                 "The worker cannot read messages, save its progress or write a dead letter.",
-                "Look for the error in this node's log, and check its disk or database."),
+                "Look for the error in its node's log, and check its disk or database."),
             StallCause.NotFetched => (
                 "Messages are waiting, but nothing fetches them from this worker.",
                 "Fetch them, or stop the worker so that others get its buckets."),
             StallCause.SuspectRunning => (
-                "A message that may have ended a process must run alone on this node, and a "
-                + "handler of another group is slow.",
+                "A message that may have ended a process must run alone on the worker's node, and "
+                + "a handler of another group is slow.",
                 "Check the node's other groups."),
             StallCause.MessagesMissing => (
-                "This node has deleted, or could not get, messages that another member may hold. "
-                + "The other messages do not wait for them.",
+                "The worker's node has deleted, or could not get, messages that another member may "
+                + "hold. The other messages do not wait for them.",
                 "Start a worker on that member."),
             StallCause.NodeUnfit => (
-                "This node does not receive the topic's messages, and no other worker can take "
-                + "over.",
-                "Run 'gossip doctor' on this node, or start a worker on another."),
-            _ => (
+                "The worker's node does not receive the topic's messages, and no other worker can "
+                + "take over.",
+                "Run 'gossip doctor' on that node, or start a worker on another."),
+            _ when stall.IsPinned => (
                 "No worker has taken up this work.",
                 "Start every worker that PinnedWorkers names, give all workers the same options, "
                 + "and look for one that is joining or leaving."),
+            _ => (
+                "No worker has taken up this work. A worker begins only when the others and its "
+                + "store have answered, which an overloaded instance does late.",
+                "Check the processor load and the database of each instance with a worker. If one "
+                + "is overloaded, give it more processors or fewer groups. Also give all workers "
+                + "the same options, and look for one that is joining or leaving."),
         };
         var place = stall.Cause == StallCause.MessagesMissing
             ? AtMissingMessages
-            : stall.Cause == StallCause.Retried ? "for some keys"
-            : $"in {NameOf(stall.Buckets)}";
+            : stall.Cause == StallCause.Retried ? ForSomeKeys
+            : PlaceOf(stall.Buckets);
         if (stall is { Cause: StallCause.TooManyWaiting }
             or { Cause: StallCause.Retried or StallCause.EndsProcess, IsFailing: true })
         {
-            // The key is not named here, because it can be personal data, and problems are logged.
-            string[] one = [topic.Value, group, id?.ToString() ?? "ID"];
-            remedy += " You can list the failing messages with their keys "
+            // The error is not named here, because health checks show problems to their callers.
+            string[] one = [topic.Value, group, stall.Message?.ToString() ?? "ID"];
+            remedy += " You can list the failing messages with their errors "
                 + $"({ShellCommand.Format("gossip group failing", one[..2])}), retry one now "
                 + $"({ShellCommand.Format("gossip group retry", one)}), or make it a dead letter "
                 + $"({ShellCommand.Format("gossip group give-up", one)}), which the later messages "
                 + "of its key then overtake.";
         }
 
-        return ($"Work is stuck {place}. {cause}", remedy);
+        return ($"{subject} is stuck {place}. {cause}", remedy);
     }
 
-    private static string PlaceOf(GroupStatus worker, GroupState state) =>
-        (worker.Stuck & ~worker.Missing.Except(state.Lost).Buckets) == 0
-            ? AtMissingMessages
-            : $"in {NameOf(worker.Stuck)}";
-
-    private static string NameOf(ulong buckets)
+    private static IEnumerable<string> DescribeStalls(
+        GroupStatus worker, GroupView view, TopicName topic)
     {
-        var numbers = string.Join(", ", Buckets.In(buckets).Take(BucketsNamedMax));
-        return BitOperations.PopCount(buckets) switch
-        {
-            1 => $"bucket {numbers}",
-            <= BucketsNamedMax => $"buckets {numbers}",
-            Buckets.Count => "all buckets",
-            var count => $"buckets {numbers} and {count - BucketsNamedMax} more",
-        };
+        var subject = $"Worker '{worker.ShownName}'";
+        var place = (worker.Stuck & ~worker.Missing.Except(view.State.Lost).Buckets) == 0
+            ? AtMissingMessages
+            : PlaceOf(worker.Stuck);
+        return worker.Stalls.IsEmpty
+            ? [$"{subject} is stuck {place}. It does not tell the cause, so read its node's log."]
+            : worker.Stalls.Select(stall => Explain(stall, topic, view.Id.Name, subject))
+                .Select(stall => $"{stall.Message} {stall.Remedy}");
     }
+
+    private static string PlaceOf(ulong buckets) =>
+        buckets == MessageRange.AllBuckets ? "for all keys" : ForSomeKeys;
 
     private static string DescribeCondition(GroupStatus worker)
     {
@@ -179,7 +184,7 @@ internal static class GroupProblemText
                 ("cannot store messages", "Check its disk or database."),
             _ => ("lacks messages that other members hold", "Run 'gossip diagnose' on that node."),
         };
-        return $"The node of worker '{worker.WorkerName}' {cause}, so the worker gets only buckets "
+        return $"The node of worker '{worker.ShownName}' {cause}, so the worker gets only buckets "
             + $"that no worker in a better condition can take. {remedy}";
     }
 }

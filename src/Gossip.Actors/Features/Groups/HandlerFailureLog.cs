@@ -41,12 +41,12 @@ internal sealed class HandlerFailureLog(NodeContext node)
         var level = omitted is null ? LogLevel.Debug : LogLevel.Warning;
         if (node.Logger.IsEnabled(level))
         {
-            var id = LocalWorker.IdOf(delivery);
+            var (id, label) = (LocalWorker.IdOf(delivery), MessageLabel.Of(delivery));
             var outlook = isLast ? "That was its last attempt."
                 : omitted is null or 0 ? "It will be retried."
                 : $"It will be retried. {omitted} other attempts failed since the last warning.";
             node.Logger.HandlerFailed(
-                level, worker.Id.Name, worker.Topic, id, delivery.Attempt, outlook, error);
+                level, worker.Id.Name, worker.Topic, id, label, delivery.Attempt, outlook, error);
         }
     }
 

@@ -187,8 +187,8 @@ internal sealed partial class HandlerLoop<T>(
             {
                 if (worker.Aborted.IsCancellationRequested)
                 {
-                    var id = LocalWorker.IdOf(delivery);
-                    node.Logger.HandlerCanceled(worker.Id.Name, worker.Topic, id);
+                    var (id, label) = (LocalWorker.IdOf(delivery), MessageLabel.Of(delivery));
+                    node.Logger.HandlerCanceled(worker.Id.Name, worker.Topic, id, label);
                 }
 
                 return new(delivery.Token, DeliveryOutcome.Returned);
@@ -238,7 +238,7 @@ internal sealed partial class HandlerLoop<T>(
     private Settlement Postpone(GroupDelivery delivery, Exception cause)
     {
         failureLog.Write(worker, delivery, isLast: false, cause);
-        return new(delivery.Token, DeliveryOutcome.Postponed);
+        return new(delivery.Token, DeliveryOutcome.Postponed, MessageFailure.ErrorOf(cause));
     }
 
     private bool IsPermanent(Exception failure)

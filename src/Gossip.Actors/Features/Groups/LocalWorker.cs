@@ -29,8 +29,15 @@ internal sealed class LocalWorker(
 
     public ConsumerGroupOptions Options => options;
 
-    public WorkerSettings Settings { get; } =
-        options.ToSettings(node.Self.Did) with { Types = types, SharedPool = sharedPool };
+    public WorkerSettings Settings { get; } = options.ToSettings(node.Self.Did) with
+    {
+        Types = types,
+        SharedPool = sharedPool,
+        Run = groups.Run,
+        NodeName = node.Options.NodeName,
+        StartsPaused = GroupPausing.StartsPaused(id, options, node.Options),
+        LabelOf = MessageLabel.Of,
+    };
 
     /// <summary>Null if a new group begins with the oldest message.</summary>
     public GroupStartFinder? Start { get; init; }
@@ -166,9 +173,10 @@ internal sealed class LocalWorker(
             // with its state machine.
             Task leave = groups.CallAsync<int>(call => new GroupCall.Leave(id, call, grace * 1.5));
             await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            foreach (var message in groups.Directory.Handlers.Of(this).Select(IdOf))
+            foreach (var running in groups.Directory.Handlers.Of(this))
             {
-                node.Logger.HandlerAbandoned(id.Name, topic, message);
+                node.Logger.HandlerAbandoned(
+                    id.Name, topic, IdOf(running), MessageLabel.Of(running));
             }
 
             if (!groups.Directory.Handlers.Of(this).Any())
@@ -200,7 +208,8 @@ internal sealed class LocalWorker(
     {
         if (IsFirstOfType(reason))
         {
-            node.Logger.GroupFailsAtUnknownType(id.Name, topic, IdOf(delivery));
+            node.Logger.GroupFailsAtUnknownType(
+                id.Name, topic, IdOf(delivery), MessageLabel.Of(delivery));
         }
     }
 
@@ -252,7 +261,8 @@ internal sealed class LocalWorker(
     {
         if (fetched is [{ WasInterrupted: true } delivery])
         {
-            node.Logger.AttemptInterrupted(id.Name, topic, IdOf(delivery), delivery.Attempt);
+            node.Logger.AttemptInterrupted(
+                id.Name, topic, IdOf(delivery), MessageLabel.Of(delivery), delivery.Attempt);
         }
     }
 

@@ -27,7 +27,11 @@ internal sealed class RunningHandlers
     public GroupStall NameRunningMessage(LocalWorker? worker, GroupStall stall) => Of(worker)
         .Where(running => stall.Cause == StallCause.Held
             && Buckets.Has(stall.Buckets, running.Entry.BucketOf(running.Index)))
-        .Select(running => stall with { Message = new(running.Entry.Entry.Id, running.Index) })
+        .Select(running => stall with
+        {
+            Message = new(running.Entry.Entry.Id, running.Index),
+            Label = MessageLabel.Of(running),
+        })
         .FirstOrDefault(stall);
 
     /// <summary>Each handler loop has its own, so that the loops share no lock.</summary>

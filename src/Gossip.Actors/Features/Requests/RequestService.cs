@@ -124,7 +124,7 @@ internal sealed class RequestService
         new MessageReader<TReply>(_parts.Types).ThrowIfSelectsNothing();
         var content = _parts.Serialize(
             request, new PublishOptions { Subject = options.Subject, Headers = options.Headers });
-        MessageTracing.SetType(span, content);
+        MessageTracing.Describe(span, content);
 
         var named = Resolve(topic);
         RequestChannels.ThrowIfReserved(named.Name);

@@ -20,6 +20,7 @@ internal sealed class OtherServices(
 
     private string? _logged;
     private TimeSpan _readAt;
+    private TimeSpan _reachedAt;
 
     public Job Job => new(JobName, "The node cannot record its peers", FollowAsync)
     {
@@ -137,7 +138,13 @@ internal sealed class OtherServices(
             .Select(service => $"'{service.Application}' in another database");
         var names = here.Concat(elsewhere).Distinct().Order(StringComparer.Ordinal);
         var all = string.Join(", ", names);
-        if (all == _logged)
+        var now = node.Now.Elapsed;
+        _reachedAt = all.Length > 0 ? now : _reachedAt;
+
+        // After a restart of either side, a service in another database needs time to connect.
+        var mayConnect = all.Length == 0 && node.Options.HasSeatlessMembers
+            && now - _reachedAt < node.Options.Times.CatchUpTimeout;
+        if (all == _logged || mayConnect)
         {
             return;
         }

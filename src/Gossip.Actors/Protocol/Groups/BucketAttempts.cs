@@ -7,6 +7,9 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class BucketAttempts
 {
+    public const string InterruptedError =
+        "The process ended, or the worker left, while only this message was running.";
+
     /// <summary>Ends the probation of quick handlers after a few seconds of full load.</summary>
     private const int ProbationBatches = 100;
 
@@ -61,6 +64,7 @@ internal sealed class BucketAttempts
                 {
                     State = AttemptState.Interrupted,
                     Crashes = message.Crashes + 1,
+                    Error = InterruptedError,
                 };
         }
     }
@@ -203,7 +207,7 @@ internal sealed class BucketAttempts
     }
 
     /// <summary>Returns the delay before the next attempt.</summary>
-    public TimeSpan Fail(QueuedMessage message, ClockReading now)
+    public TimeSpan Fail(QueuedMessage message, string error, ClockReading now)
     {
         var attempts = Counted(Of(message), now);
         _messages[message.Place] = attempts with
@@ -211,6 +215,7 @@ internal sealed class BucketAttempts
             State = AttemptState.Failed,
             Outputs = message.Outputs.Attempts,
             OutputsDigest = message.Outputs.Digest,
+            Error = FailureText.Shorten(error),
         };
         _suspects.Remove(message);
         _unproven.Remove(message);
@@ -220,13 +225,14 @@ internal sealed class BucketAttempts
 
     /// <summary>Records a message that could not be tried, so that an operator can find it.
     /// </summary>
-    public void Postpone(QueuedMessage message, TimeSpan delay, ClockReading now)
+    public void Postpone(QueuedMessage message, TimeSpan delay, string error, ClockReading now)
     {
         var attempts = Of(message);
         _messages[message.Place] = attempts with
         {
             Since = attempts.HasFailed ? attempts.Since : now.UnixMilliseconds,
             RetryAt = now.UnixMilliseconds + Milliseconds(delay),
+            Error = FailureText.Shorten(error) ?? attempts.Error,
         };
         _hasFailedAgain = true;
     }
@@ -242,8 +248,10 @@ internal sealed class BucketAttempts
     public BucketRecord Write(GroupState state, bool isHeld)
     {
         // After a partition, the record of the other side may have replaced this worker's.
+        // An erased message becomes progress without an attempt, and its error must not remain.
         var current = state.Records.All[_bucket];
-        if (!IsChanged && !_hasFailedAgain && current == _written && current.IsHeld == isHeld)
+        if (!IsChanged && !_hasFailedAgain && current == _written && current.IsHeld == isHeld
+            && !current.Attempts.Any(message => state.IsOver(_bucket, message)))
         {
             return current;
         }
@@ -267,10 +275,11 @@ internal sealed class BucketAttempts
             RetryAt = all.Count == 0 ? 0 : all.Values.Max(message => message.RetryAt),
             Attempts =
             [
-                .. all.Values.OrderByDescending(message => message.State == AttemptState.Running)
+                .. FailureText.Limit(all.Values
+                    .OrderByDescending(message => message.State == AttemptState.Running)
                     .ThenByDescending(message => message.Count)
                     .ThenBy(message => (message.Log, message.Slot))
-                    .Take(BucketRecord.MessagesMax),
+                    .Take(BucketRecord.MessagesMax)),
             ],
         };
     }

@@ -85,6 +85,23 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
         _checked &= _free;
     }
 
+    /// <summary>Returns the buckets that are pinned to one of some workers.</summary>
+    public ulong PinnedTo(IEnumerable<GroupStatus> workers)
+    {
+        var buckets = 0UL;
+        foreach (var worker in _pinned.Length == 0 ? [] : workers)
+        {
+            var name = Buckets.HashOf(worker.WorkerName);
+            for (var bucket = 0; bucket < Buckets.Count; bucket++)
+            {
+                var isOwn = PinnedNameOf(settings.RunsOnOneNode ? 0 : bucket) == name;
+                buckets |= isOwn ? Buckets.Bit(bucket) : 0;
+            }
+        }
+
+        return buckets;
+    }
+
     public void BeginProgressCheck() => _checked = _free;
 
     public void EndProgressCheck()
@@ -109,7 +126,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
         var own = all[0];
         if (_pinned.Length > 0)
         {
-            return _pinned.MaxBy(name => Buckets.Weight(name, bucket)) == own.Name
+            return PinnedNameOf(bucket) == own.Name
                 && !all.Any(other => other.Name == own.Name && other.Node.CompareTo(self) > 0);
         }
 
@@ -124,6 +141,8 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
 
         return true;
     }
+
+    private ulong PinnedNameOf(int bucket) => _pinned.MaxBy(name => Buckets.Weight(name, bucket));
 
     private static (bool CanRead, ulong Weight) RankOf(Candidate worker, int bucket) =>
         (!Buckets.Has(worker.Declined, bucket), Buckets.Weight(worker.Name, bucket));

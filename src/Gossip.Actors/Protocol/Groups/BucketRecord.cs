@@ -36,6 +36,9 @@ internal readonly record struct MessageAttempts(
     /// <inheritdoc cref="FailedOutputs.Digest"/>
     public ulong OutputsDigest { get; init; }
 
+    /// <summary>Why the last one failed, within the limits of <see cref="FailureText"/>.</summary>
+    public string? Error { get; init; }
+
     /// <summary>A failure that does not count sets only the time, and 0.6.0 only the count.
     /// </summary>
     public bool HasFailed => Count > 0 || Since != 0;

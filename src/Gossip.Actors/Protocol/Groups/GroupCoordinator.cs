@@ -240,12 +240,15 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     }
 
     /// <summary>
-    /// The limit of the epoch grows with the clock, so that a reset can always outbid a peer.
+    /// The limits of the epoch and of pauses grow with the clock, so that a reset or a resume can
+    /// always outbid a peer.
     /// </summary>
     private string? LimitExceededBy(
         GroupId id, GroupStatus status, int bytes, Link sender, ClockReading now) =>
         status.State.Epoch.Number > int.MaxValue + now.UnixMilliseconds
             ? $"group '{id.Name}' claims more resets than are possible"
+        : status.State.Pauses.Version > (GroupStatusFormat.NumberMax / 2) + now.UnixMilliseconds
+            ? $"group '{id.Name}' claims more pauses than are possible"
         : Find(id) is null or { IsDeleted: true } && !status.State.IsDeleted
             && !_members.Contains(sender)
             && GroupsOf(id.Topic).Count(group => !group.IsDeleted) >= GroupsOfPeersMax

@@ -261,6 +261,10 @@ internal sealed class GroupReplica(
             case GroupCall.Command(_, var call, var command) when _state.Exists:
                 ReplaceState(_state.With(command), call, outbox);
                 break;
+            case GroupCall.Pause(_, var call, var run, var isPaused):
+                var pauses = _state.Pauses.With(run, isPaused, clock.UnixMilliseconds);
+                ReplaceState(_state with { Pauses = pauses }, call, outbox);
+                break;
             case GroupCall.Delete delete:
                 Delete(delete, clock, outbox);
                 break;
@@ -337,8 +341,10 @@ internal sealed class GroupReplica(
     {
         string[] workers =
         [
-            .. _others.Workers.Select(other => other.WorkerName)
-                .Append(IsHeld ? null : _worker?.Settings.Name)
+            .. _others.Workers.Select(other => other.ShownName)
+                .Append(IsHeld ? null
+                    : _own is { Role: not WorkerRole.None } ? _own.ShownName
+                    : _worker?.Settings.Name)
                 .OfType<string>().Order(StringComparer.Ordinal),
         ];
         if (workers.Length == 0)
@@ -485,7 +491,8 @@ internal sealed class GroupReplica(
 
         _isUrgent |= queue.WriteAhead.IsRequested
             || (worker.ReportedRole, claims.Claimed, claims.Granted, worker.Declined, _condition)
-                != (_own?.Role, _own?.Claims, _own?.Granted, _own?.Declined, _own?.Condition);
+                != (_own?.Role, _own?.Claims, _own?.Granted, _own?.Declined, _own?.Condition)
+            || (worker.IsPaused, worker.IsPausedAlone) != (_own?.IsPaused, _own?.IsPausedAlone);
         return due;
     }
 
@@ -496,8 +503,11 @@ internal sealed class GroupReplica(
         if (now >= detector.EarliestCheck)
         {
             var missing = _missing.Unreported(_state).Buckets;
-            _isUrgent |=
-                detector.Check(worker.Claims.Granted, missing, _condition, _others.Workers, now);
+            var paused = worker.IsPaused
+                ? MessageRange.AllBuckets
+                : worker.Claims.PinnedTo(_others.Workers.Where(other => other.IsPaused));
+            _isUrgent |= detector.Check(
+                worker.Claims.Granted, paused, missing, _condition, _others.Workers, now);
         }
 
         return detector.LatestCheck;
@@ -546,6 +556,7 @@ internal sealed class GroupReplica(
         {
             worker.Declined =
                 _missing.Declined(_state, _others.Workers, worker.Settings.RunsOnOneNode);
+            worker.Obey(_state.Pauses);
             worker.IsStandingBy = Standby.IsRequired(worker.Settings, _condition, _others.Workers);
             claims.Assign(
                 worker.ReportedRole == WorkerRole.Working, worker.Declined, _others.Workers);
@@ -607,6 +618,10 @@ internal sealed class GroupReplica(
             Role = _worker?.ReportedRole ?? WorkerRole.None,
             Condition = _condition,
             WorkerName = _worker?.Settings.Name ?? "",
+            Run = _worker?.Settings.Run ?? 0,
+            NodeName = _worker?.Settings.NodeName,
+            IsPaused = _worker?.IsPaused == true,
+            IsPausedAlone = _worker?.IsPausedAlone == true,
             Application = _worker?.Settings.Owner?.Application ?? "",
             Rules = _worker?.Rules ?? 0,
             Types = _worker?.Settings.Types,
@@ -614,6 +629,7 @@ internal sealed class GroupReplica(
             Granted = _worker?.Claims.Granted ?? 0,
             Declined = _worker?.Declined ?? 0,
             Stuck = _worker?.Detector.OwnBuckets ?? 0,
+            Stalls = _worker?.Detector.Own ?? [],
             Asks = asks,
             Missing = _missing.Listed(_state),
         };

@@ -117,6 +117,10 @@ internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(G
     public sealed record Command(GroupId Group, CallId Call, FailureCommand Decision)
         : GroupCall(Group, Call);
 
+    /// <inheritdoc cref="GroupPauses.With"/>
+    public sealed record Pause(GroupId Group, CallId Call, ulong Run, bool IsPaused)
+        : GroupCall(Group, Call);
+
     /// <inheritdoc cref="GroupState.Discard"/>
     public sealed record Discard(GroupId Group, CallId Call, MessageFrontier Letters)
         : GroupCall(Group, Call);

@@ -3,15 +3,25 @@ namespace Gossip.Actors.Protocol;
 /// <summary>Buckets that have made no progress for too long, all for the same cause.</summary>
 internal sealed record GroupStall(StallCause Cause, ulong Buckets)
 {
+    /// <summary>Holds a type and a key of 100 characters each, in any script.</summary>
+    public const int LabelBytesMax = 1024;
+
     /// <summary>The oldest message at which one of them waits, if the cause is a message.</summary>
     public MessageReference? Message { get; init; }
+
+    /// <summary>The words after that message's id, which name its type and key; or empty.
+    /// </summary>
+    public string Label { get; init; } = "";
 
     /// <summary>Whether an attempt at that message has failed, so that it can be given up.
     /// </summary>
     public bool IsFailing { get; init; }
+
+    /// <summary>Whether buckets without a worker are pinned to names.</summary>
+    public bool IsPinned { get; init; }
 }
 
-/// <summary>Why a bucket makes no progress.</summary>
+/// <summary>Why a bucket makes no progress. The numbers are those on the wire.</summary>
 internal enum StallCause
 {
     /// <summary>A handler or a client has its messages, and settles none.</summary>

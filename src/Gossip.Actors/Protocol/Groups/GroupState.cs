@@ -57,6 +57,8 @@ internal sealed record GroupState
         where message.HasFailed && !IsOver(bucket, message)
         select (bucket, message);
 
+    public GroupPauses Pauses { get; init; } = GroupPauses.None;
+
     public GroupTypes Types { get; init; } = GroupTypes.None;
 
     /// <summary>Null until a registered worker has begun.</summary>
@@ -108,6 +110,7 @@ internal sealed record GroupState
             Duplicates = Math.Max(one.Duplicates, two.Duplicates),
             Records = records,
             Commands = one.Commands.Merge(two.Commands, progress, records),
+            Pauses = one.Pauses.Merge(two.Pauses),
             Types = one.Types.Merge(two.Types),
             Owner = GroupOwner.Merge(one.Owner, two.Owner),
         };

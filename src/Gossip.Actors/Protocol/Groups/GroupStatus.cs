@@ -9,7 +9,7 @@ internal enum WorkerRole
     /// <summary>It runs no worker, and only stores and relays the progress.</summary>
     None = 0,
 
-    /// <summary>Its worker is still learning who the others are, or stands by.</summary>
+    /// <summary>Its worker is still learning who the others are, stands by or is paused.</summary>
     Joining = 1,
 
     Working = 2,
@@ -30,6 +30,22 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
     public WorkerRole Role { get; init; }
 
     public string WorkerName { get; init; } = "";
+
+    /// <summary>The worker's <see cref="WorkerSettings.Run"/>; 0 if it runs release 0.6.0.
+    /// </summary>
+    public ulong Run { get; init; }
+
+    /// <inheritdoc cref="WorkerSettings.NodeName"/>
+    public string? NodeName { get; init; }
+
+    /// <inheritdoc cref="GroupWorker.IsPaused"/>
+    public bool IsPaused { get; init; }
+
+    /// <inheritdoc cref="GroupWorker.IsPausedAlone"/>
+    public bool IsPausedAlone { get; init; }
+
+    /// <summary>The name under which people know the worker.</summary>
+    public string ShownName => NodeName is { } name && WorkerName == $"{Node}" ? name : WorkerName;
 
     /// <summary>The application that has registered the worker; empty for any other.</summary>
     public string Application { get; init; } = "";
@@ -54,6 +70,9 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
 
     /// <summary>The worker's buckets that have made no progress for too long.</summary>
     public ulong Stuck { get; init; }
+
+    /// <summary>The causes of <see cref="Stuck"/>, which release 0.6.0 does not tell.</summary>
+    public ImmutableArray<GroupStall> Stalls { get; init; } = [];
 
     /// <summary>Whether every receiver should answer with a status of its own.</summary>
     public bool Asks { get; init; }

@@ -15,6 +15,9 @@ internal sealed class GroupWorker(
 
     private bool _hasAskedForStart;
 
+    /// <summary>The last decision for this worker alone, which the state may drop later.</summary>
+    private PauseDecision? _decision;
+
     /// <summary>The number of the running request for the progress in other seats.</summary>
     private long? _seatRequest;
     private bool _hasReadSeats;
@@ -33,12 +36,18 @@ internal sealed class GroupWorker(
     /// <summary>Whether it leaves all buckets to others; see <see cref="Standby"/>.</summary>
     public bool IsStandingBy { get; set; }
 
+    /// <summary>Whether it takes no messages, because it or the whole group is paused.</summary>
+    public bool IsPaused { get; private set; }
+
+    /// <summary>Whether it stays paused when the group is resumed.</summary>
+    public bool IsPausedAlone => _decision?.IsPaused ?? settings.StartsPaused;
+
     /// <summary>While it is set, the others do not count this node as a worker.</summary>
     public WorkerHold? Hold { get; private set; }
 
     /// <summary>The role by which all workers assign the buckets.</summary>
     public WorkerRole ReportedRole => Hold is not null ? WorkerRole.None
-        : Role == WorkerRole.Working && IsStandingBy ? WorkerRole.Joining
+        : Role == WorkerRole.Working && (IsStandingBy || IsPaused) ? WorkerRole.Joining
         : Role;
 
     public BucketClaims Claims { get; } = new(self, settings) { ChecksProgress = readsSeats };
@@ -59,6 +68,12 @@ internal sealed class GroupWorker(
         (Role, Hold) is (WorkerRole.Joining, null) or (WorkerRole.None, _);
 
     public bool HasLeft { get; private set; }
+
+    public void Obey(GroupPauses pauses)
+    {
+        _decision = pauses.Find(settings.Run) ?? _decision;
+        IsPaused = IsPausedAlone || pauses.IsGroupPaused;
+    }
 
     public void Leave(CallId call, TimeSpan deadline)
     {

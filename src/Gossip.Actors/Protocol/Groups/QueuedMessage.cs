@@ -64,8 +64,8 @@ internal sealed class QueuedMessage(
     /// <summary>The last command of an operator that was applied to it.</summary>
     public FailureCommand? Command { get; set; }
 
-    /// <summary>The beginning of its last error on this worker.</summary>
-    public string? Error { get; set; }
+    /// <summary>Its <see cref="GroupStall.Label"/>, which outlasts its content in memory.</summary>
+    public string? Label { get; set; }
 
     public FailedOutputs Outputs { get; set; } = FailedOutputs.None;
 

@@ -19,9 +19,12 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
 
     public ImmutableArray<GroupStall> Stalls { get; private set; } = [];
 
-    /// <summary>The stalled buckets that this worker holds, which it tells the others.</summary>
-    public ulong OwnBuckets => Stalls.Where(stall => stall.Cause != StallCause.Unassigned)
-        .Aggregate(0UL, (all, stall) => all | stall.Buckets);
+    /// <summary>The stalls of the buckets that this worker holds, which it tells the others.
+    /// </summary>
+    public ImmutableArray<GroupStall> Own =>
+        Stalls.RemoveAll(stall => stall.Cause == StallCause.Unassigned);
+
+    public ulong OwnBuckets => Own.Aggregate(0UL, (all, stall) => all | stall.Buckets);
 
     public TimeSpan EarliestCheck { get; private set; }
 
@@ -29,16 +32,17 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
 
     /// <summary>Updates <see cref="Stalls"/>, and returns whether they have changed.</summary>
     /// <param name="granted">The buckets of this worker.</param>
+    /// <param name="paused">The buckets that have no worker on purpose.</param>
     /// <param name="missing">The buckets with messages that this node cannot read.</param>
     /// <param name="condition">The condition of the topic on this node.</param>
     /// <param name="others">The statuses of the other workers.</param>
     /// <param name="now">The elapsed time.</param>
     public bool Check(
-        ulong granted, ulong missing, TopicCondition condition, IEnumerable<GroupStatus> others,
-        TimeSpan now)
+        ulong granted, ulong paused, ulong missing, TopicCondition condition,
+        IEnumerable<GroupStatus> others, TimeSpan now)
     {
         var assigned = others.Aggregate(
-            granted | queue.Open, (all, other) => all | other.Granted | other.Stuck);
+            granted | paused | queue.Open, (all, other) => all | other.Granted | other.Stuck);
         var waiting = FindWaitingBuckets(now).ToList();
         var overdue = _missing.Update(missing & granted, now);
 
@@ -49,7 +53,10 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
             .. waiting,
             FindIdleBuckets(granted, condition, now),
             new(StallCause.MessagesMissing, keepsEnding ? missing & granted : overdue),
-            new(StallCause.Unassigned, _unassigned.Update(~assigned, now)),
+            new(StallCause.Unassigned, _unassigned.Update(~assigned, now))
+            {
+                IsPinned = !settings.Pinned.IsEmpty,
+            },
         ];
         var before = Stalls;
         Stalls = [.. found.Where(stall => stall.Buckets != 0)];
@@ -69,8 +76,20 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
         select new GroupStall(stalled.Key, SetOf(stalled.Select(wait => wait.Bucket)))
         {
             Message = oldest is null ? null : new(oldest.Entry.Id, oldest.Index),
+            Label = oldest is null ? "" : LabelOf(oldest),
             IsFailing = oldest?.Bucket.Attempts.Of(oldest).HasFailed == true,
         };
+
+    private string LabelOf(QueuedMessage message)
+    {
+        if (message.Label is null && (message.Given ?? message.Entry.Content) is { } content
+            && message.Index < content.Payloads.Length)
+        {
+            message.Label = settings.LabelOf(content.Payloads[message.Index]);
+        }
+
+        return message.Label ?? "";
+    }
 
     /// <summary>Lists what has waited too long for a cause of its own.</summary>
     private IEnumerable<(StallCause Cause, BucketQueue Bucket, QueuedMessage? Message)> FindWaits(

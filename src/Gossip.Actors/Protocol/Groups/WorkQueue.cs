@@ -8,13 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class WorkQueue
 {
-    private const string InterruptedError =
-        "The process ended, or the worker left, while only this message was running.";
-
     private const string GivenUpError = "An operator has given up on the message.";
-
-    /// <summary>The errors of all waiting messages then take a few megabytes at most.</summary>
-    private const int ErrorLengthMax = 200;
 
     /// <summary>How long a fetch may exceed its wait, while its message is read again.</summary>
     private static readonly TimeSpan ReloadPatience = TimeSpan.FromSeconds(1);
@@ -233,7 +227,7 @@ internal sealed class WorkQueue
                 message.NoteWait(StallCause.Retried, began);
                 var delay = Earlier(now - message.Wait!.Value.Since, _settings.RetryDelayMax);
                 delay = delay < PostponeTime ? PostponeTime : delay;
-                bucket.Attempts.Postpone(message, delay, clock);
+                bucket.Attempts.Postpone(message, delay, settlement.Error, clock);
                 bucket.Delay(message, now + delay, isRetry: true);
                 break;
             case DeliveryOutcome.LeftToOthers:
@@ -399,8 +393,9 @@ internal sealed class WorkQueue
             return;
         }
 
-        message.Error = error[..Math.Min(error.Length, ErrorLengthMax)];
-        bucket.Delay(message, now.Elapsed + bucket.Attempts.Fail(message, now), isRetry: true);
+        message.Label ??= _settings.LabelOf(content.Payloads[message.Index]);
+        var delay = bucket.Attempts.Fail(message, error, now);
+        bucket.Delay(message, now.Elapsed + delay, isRetry: true);
     }
 
     /// <summary>Whether a bucket has begun to close, or a message was handled elsewhere.</summary>
@@ -490,9 +485,9 @@ internal sealed class WorkQueue
                 return GiveSuspect(single, now);
             }
 
-            var error = isExhausted ? InterruptedError
-                : single.Error is null ? GivenUpError
-                : $"{GivenUpError} The last failure was {single.Error}";
+            var error = isExhausted ? BucketAttempts.InterruptedError
+                : attempts.Error is null ? GivenUpError
+                : $"{GivenUpError} The last failure was {attempts.Error}";
             var last = GiveUp(single, now) with { Attempt = attempts.Count };
             outbox.Add(new GroupEffect.WriteDeadLetter(_group, last, error));
         }

@@ -31,6 +31,17 @@ internal sealed record WorkerSettings(string Name)
 
     public TimeSpan StuckAfter { get; init; } = DefaultStuckAfter;
 
+    /// <summary>Differs for each start of the worker's node, and is never 0.</summary>
+    public ulong Run { get; init; } = 1;
+
+    /// <summary>The name of the worker's node; null if it has none.</summary>
+    public string? NodeName { get; init; }
+
+    public bool StartsPaused { get; init; }
+
+    /// <summary>Returns the <see cref="GroupStall.Label"/> of a message.</summary>
+    public Func<Payload, string> LabelOf { get; init; } = static _ => "";
+
     public bool RunsOnOneNode { get; init; }
 
     public ImmutableArray<string> Pinned { get; init; } = [];

@@ -21,9 +21,23 @@ internal sealed class NodeProblems(
 
     /// <summary>Adds a function that returns its current problems quickly, from memory.</summary>
     public IProblemRegistration AddSource(
-        Func<IEnumerable<NodeProblem>> findProblems, bool hasOwnHealthCheck = false)
+        Func<IEnumerable<NodeProblem>> findProblems, bool hasOwnHealthCheck = false) =>
+        Add(new(this, findProblems, hasOwnHealthCheck));
+
+    /// <summary>
+    /// Adds a source of notices: states that an operator should see, but that can be intended. They
+    /// are not logged, and do not degrade the node.
+    /// </summary>
+    public void AddNotices(Func<IEnumerable<NodeProblem>> findNotices) =>
+        Add(new(this, findNotices, hasOwnHealthCheck: false) { HasNotices = true });
+
+    /// <summary>Returns the current problems, ordered by code, topic and subject.</summary>
+    public ImmutableArray<NodeProblem> Read() => Read(static source => !source.HasNotices);
+
+    public ImmutableArray<NodeProblem> ReadNotices() => Read(static source => source.HasNotices);
+
+    private Source Add(Source source)
     {
-        var source = new Source(this, findProblems, hasOwnHealthCheck);
         lock (_gate)
         {
             _sources = _sources.Add(source);
@@ -32,15 +46,14 @@ internal sealed class NodeProblems(
         return source;
     }
 
-    /// <summary>Returns the current problems, ordered by code, topic and subject.</summary>
-    public ImmutableArray<NodeProblem> Read()
+    private ImmutableArray<NodeProblem> Read(Func<Source, bool> selects)
     {
-        Refresh(static _ => true);
+        Refresh(selects);
         lock (_gate)
         {
             return
             [
-                .. _sources.SelectMany(source => source.Current.Values)
+                .. _sources.Where(selects).SelectMany(source => source.Current.Values)
                     .OrderBy(problem => problem.Code, StringComparer.Ordinal)
                     .ThenBy(problem => problem.Topic, StringComparer.Ordinal)
                     .ThenBy(problem => problem.Subject, StringComparer.Ordinal),
@@ -97,6 +110,11 @@ internal sealed class NodeProblems(
         }
 
         source.Current = current;
+        if (source.HasNotices)
+        {
+            return;
+        }
+
         _log.ReportEnded(before.Values.Where(problem => !current.ContainsKey(Key.Of(problem))));
         _log.ReportStarted(started);
     }
@@ -112,6 +130,8 @@ internal sealed class NodeProblems(
         : IProblemRegistration
     {
         public Dictionary<Key, NodeProblem> Current { get; set; } = [];
+
+        public bool HasNotices { get; init; }
 
         public void Refresh() => list.Refresh(source => source == this);
 

@@ -51,6 +51,7 @@ internal sealed class NodeStatusReader(
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
             Problems = nodeProblems.Read(),
+            Notices = nodeProblems.ReadNotices(),
             Unsent = unsent.Current,
             NotListening = (listener as LateListener)?.Fault,
             AbsentActors = [.. actors.Stored.Absent],

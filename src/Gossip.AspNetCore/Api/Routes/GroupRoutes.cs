@@ -35,6 +35,12 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
         routes.MapPost($"{One}/failing/give-up", Json(context => DecideAsync(context, true)))
             .ReadsQuery("id")
             .Needs(Scope.Admin);
+        routes.MapPost($"{One}/pause", Json(context => PauseAsync(context, true)))
+            .ReadsQuery("worker")
+            .Needs(Scope.Admin);
+        routes.MapPost($"{One}/resume", Json(context => PauseAsync(context, false)))
+            .ReadsQuery("worker")
+            .Needs(Scope.Admin);
         routes.MapPost($"{One}/retry", Json(RetryAsync)).Needs(Scope.Admin);
         routes.MapPost($"{One}/discard", Json(DiscardAsync)).ReadsQuery("all").Needs(Scope.Admin);
         routes.MapPost($"{Letter}/retry", Json(RetryOneAsync)).Needs(Scope.Admin);
@@ -108,9 +114,23 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
     {
         var (topic, group) = NameOf(context, node);
         var (id, stop) = (RequestParameters.IdIn(context), context.RequestAborted);
-        return new(Pending: !await (givesUp
+        var isDone = await (givesUp
             ? node.Groups.GiveUpFailingMessageAsync(topic, group, id, stop)
-            : node.Groups.RetryFailingMessageAsync(topic, group, id, stop)));
+            : node.Groups.RetryFailingMessageAsync(topic, group, id, stop));
+        return new(Pending: !isDone, WorkersUnknown: node.Groups.KnowsWorkers ? null : true);
+    }
+
+    /// <summary>The states of the workers in the answer show who has followed.</summary>
+    private async Task<GroupShape> PauseAsync(HttpContext context, bool pauses)
+    {
+        var (topic, group) = NameOf(context, node);
+
+        // An empty name, as from an unset variable of a script, must not mean the whole group.
+        var worker = context.Request.Query.TryGetValue("worker", out var name) ? $"{name}" : null;
+        await (pauses
+            ? node.Groups.PauseAsync(topic, group, worker, context.RequestAborted)
+            : node.Groups.ResumeAsync(topic, group, worker, context.RequestAborted));
+        return await ShapeAsync(context, Find(context));
     }
 
     private async Task<PageShape> DeadLettersAsync(HttpContext context)

@@ -101,8 +101,10 @@ internal static class BugReportCommand
         status.AsObject().Remove("consumerFault");
     }
 
+    /// <summary>Includes the notices, which a node of 0.6.0 does not have.</summary>
     private static IEnumerable<JsonObject> ProblemsIn(JsonNode status) =>
-        status["problems"]!.AsArray().OfType<JsonObject>();
+        status["problems"]!.AsArray().Concat(status["notices"]?.AsArray() ?? [])
+            .OfType<JsonObject>();
 
     /// <summary>A job, <c>NAME:TOPIC:OWNER</c>, can name a topic that the node lacks.</summary>
     private static IEnumerable<(string Kind, string Word)> TopicsOfJobs(JsonArray actors) =>

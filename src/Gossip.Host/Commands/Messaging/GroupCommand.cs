@@ -12,6 +12,9 @@ namespace Gossip.Host.Commands;
 /// <summary><c>gossip group</c>: manages consumer groups and their failed messages.</summary>
 internal static class GroupCommand
 {
+    private const string Stored =
+        "the decision is stored; a running worker follows it within a few seconds";
+
     /// <summary>Handlers must finish between two retries, or their messages run again.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
@@ -22,8 +25,8 @@ internal static class GroupCommand
             + "gossip work or gossip tail --group.",
             "gossip group list"))
     {
-        List(), Show(), Reset(time), Delete(), Failing(), GiveUp(), DeadLetters(), Retry(time),
-        Discard(),
+        List(), Show(), Pause(), Resume(), Reset(time), Delete(), Failing(), GiveUp(),
+        DeadLetters(), Retry(time), Discard(),
     };
 
     private static Command List()
@@ -52,11 +55,75 @@ internal static class GroupCommand
         {
             Print([group], call);
             call.Terminal.Print("");
+            if (group.WorkersUnknown == true)
+            {
+                call.Terminal.Print("workers: not stored in the database");
+                return;
+            }
+
             call.Terminal.Table(group.Workers,
-                ("WORKER", w => w.Name == w.Node ? call.Names.Node(w.Node) : w.Name),
+                ("WORKER", w => NameOf(w, call)),
                 ("STATE", w => w.State), ("BUCKETS", w => w.Buckets),
                 ("NODE", w => call.Names.Node(w.Node)));
         }));
+
+    private static Command Pause() => PauseOrResume(new("pause", CommandHelp.Of(
+        "Pauses a consumer group on all nodes, or one of its workers.",
+        "It waits up to 20 seconds for running handlers, and fails if a worker has not stopped by "
+        + "then. The pause of a group also applies to workers that start later. That of one worker "
+        + "lasts until its node restarts, and the other workers take over its keys.",
+        "gossip group pause orders invoicing")));
+
+    private static Command Resume() => PauseOrResume(new("resume", CommandHelp.Of(
+        "Resumes a paused consumer group, or one of its workers.",
+        "A worker that was paused by itself, or has started paused, must be resumed with --worker.",
+        "gossip group resume orders invoicing")));
+
+    private static Command PauseOrResume(Command command)
+    {
+        var option = Option<string?>("--worker", "NAME",
+            "Only this worker: its name, or the name or DID of its node.");
+        command.Options.Add(option);
+        return One(command, async (call, path) =>
+        {
+            var (name, pauses) = (call.Result.GetValue(option), command.Name == "pause");
+            var query = name is null ? "" : $"?worker={Uri.EscapeDataString(name)}";
+            var group = await call.Node.SendAsync<GroupShape>(
+                new(HttpMethod.Post, $"{path}/{command.Name}{query}"), call.Stop);
+            var subject = (name is null ? "" : $"worker '{name}' of ")
+                + $"group '{group.Name}' of '{call.Names.Topic(group.Topic)}'";
+            if (FindObstacle(group, name, pauses, call) is { } obstacle)
+            {
+                throw new CommandException(ExitCode.Failed, "pause-pending",
+                    $"The decision to {command.Name} the {subject} is stored, but {obstacle}. To "
+                    + "follow the states of the workers, use gossip group show.");
+            }
+
+            call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(group)
+                : group.WorkersUnknown == true ? Stored
+                : $"{command.Name}d {subject}");
+            Array.ForEach(pauses ? [] : group.Notices ?? [], call.Terminal.Note);
+        });
+    }
+
+    /// <summary>Says why a pause or a resume has no effect yet; null if it has.</summary>
+    private static string? FindObstacle(
+        GroupShape group, string? worker, bool pauses, ClientCall call)
+    {
+        var chosen = Array.FindAll(
+            group.Workers, each => worker is null || worker == each.Name || worker == each.Node);
+        var late = (chosen is [] ? group.Workers.Where(each => each.NodeName == worker) : chosen)
+            .Where(each => pauses
+                ? each.State != "paused"
+                : worker is not null && each.State is "paused" or "pausing")
+            .Select(each => $"the worker '{NameOf(each, call)}' is still {each.State}");
+        return worker is null && group.Paused != pauses ? "another decision has replaced it"
+            : !pauses && group.Paused ? "the whole group is paused"
+            : late.FirstOrDefault();
+    }
+
+    private static string NameOf(GroupWorkerShape worker, ClientCall call) =>
+        worker.Name != worker.Node ? worker.Name : worker.NodeName ?? call.Names.Node(worker.Node);
 
     private static Command Reset(TimeProvider time)
     {
@@ -117,7 +184,8 @@ internal static class GroupCommand
             new("failing", CommandHelp.Of(
                 "Shows the messages that have failed and wait for their next attempt.",
                 "Prints the time of the first failure, the message's id, its type and partition "
-                + "key if it has them, its attempts, and the earliest time of the next one.",
+                + "key if it has them, its attempts, the earliest time of the next one, and the "
+                + "last error.",
                 "gossip group failing orders invoicing"))
             {
                 limit,
@@ -159,7 +227,8 @@ internal static class GroupCommand
         ClientCall call, string route, string done, string pending) =>
         call.ShowAsync<DecisionShape>(
             new(HttpMethod.Post, route),
-            answer => call.Terminal.Print(answer.Pending ? pending : done));
+            answer => call.Terminal.Print(
+                !answer.Pending ? done : answer.WorkersUnknown == true ? Stored : pending));
 
     private static Command DeadLetters() => One(
         new("dead-letters", CommandHelp.Of(
@@ -301,7 +370,8 @@ internal static class GroupCommand
         var (terminal, names) = (call.Terminal, call.Names);
         terminal.Table(groups,
             ("TOPIC", g => names.Topic(g.Topic)),
-            ("GROUP", g => g.Name), ("WORKERS", g => g.Workers.Length),
+            ("GROUP", g => g.Name),
+            ("WORKERS", g => g.WorkersUnknown == true ? "?" : g.Workers.Length),
             ("LAG", g => g.Lag), (Heading.Unless("DUPLICATES", "0"), g => g.Duplicates),
             (Heading.Unless("LOST", "0"), g => g.LostEntries),
             ("DEAD LETTERS", g => g.DeadLetters),
@@ -312,6 +382,9 @@ internal static class GroupCommand
         {
             Array.ForEach(group.Problems, problem =>
                 terminal.Warn($"group '{group.Name}' of '{names.Topic(group.Topic)}': {problem}"));
+
+            // A node of release 0.6.0 sends no notices.
+            Array.ForEach(group.Notices ?? [], terminal.Note);
         }
     }
 
@@ -336,7 +409,8 @@ internal static class GroupCommand
     private static string LineOf(FailingMessageShape message) => LineOf(
         message.FailingSince, message.Id, message.Type, message.PartitionKey,
         $"attempts={message.Attempts}  "
-        + (message.GivenUp ? "given up" : $"next={TimeOf(message.NextAttempt)}"));
+        + (message.GivenUp ? "given up" : $"next={TimeOf(message.NextAttempt)}")
+        + (message.LastError is null ? "" : $"  {message.LastError}"));
 
     private static string TimeOf(long? time) => time is { } known ? Terminal.Time(known) : "-";
 

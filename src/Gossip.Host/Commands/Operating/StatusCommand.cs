@@ -150,6 +150,8 @@ internal static class StatusCommand
                 + LagText.Suffix(reader)),
             .. ProblemText.Describe(status.Problems.Select(problem => problem.ToProblem()))
                 .Select(problem => $"degraded {problem}"),
+            .. ProblemText.Describe((status.Notices ?? []).Select(notice => notice.ToProblem()))
+                .Select(notice => $"notice   {notice}"),
             $"ready    {ready}",
             .. status.Counters.Where(counter => counter.Value != 0)
                 .Select(counter => $"count    {counter.Key} {counter.Value}"),

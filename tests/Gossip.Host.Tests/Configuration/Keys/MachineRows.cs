@@ -20,6 +20,8 @@ internal static class MachineRows
         new("bootstrap", "[\"127.0.0.2:1\", \"127.0.0.3:2\"]", "127.0.0.2:1 127.0.0.3:2", s =>
             string.Join(' ', Book(s).Ask(Now, new Signal.Started())
                 .OfType<Effect.Dial>().Select(dial => dial.Address))),
+        new("start-workers-paused", "on", "paused", s =>
+            GroupPausing.StartsPaused(new(Bench.Topic, "g"), new(), s.Options) ? "paused" : "runs"),
         new("push", "off", "nothing", s => Ledger(s)
             .Ask(
                 Now,
