@@ -80,6 +80,10 @@ internal static class Parameters
         ["prefix"] = "Only keys that begin with this text.",
         ["after-key"] = "Start after this key, which is next in the previous page.",
         ["Groups id"] = "The id of a failing message.",
+        ["worker"] = "The name of one worker, or the name or DID of its node. Default: all.",
+        ["q"] = "A partition key, a message id, or the id of a message or an entry.",
+        ["text"] = "The text to find. Case is ignored.",
+        ["searchText cursor"] = "Continue here. It is the field next of this node's last response.",
         ["Mqtt id"] = "The client id.",
         ["Mqtt user"] = "The client's authenticated name. It is empty for an anonymous client.",
         ["Mqtt topic"] = "The topic of the listener, if the node runs several.",
@@ -100,7 +104,8 @@ internal static class Parameters
         ["public", "skip", "follow", "force", "accept-gap", "wait", "ready", "all", "readmit"];
 
     private static readonly string[] Lists = ["header"];
-    private static readonly string[] Required = ["entry", "slot", "id", "first", "second"];
+    private static readonly string[] Required =
+        ["entry", "slot", "id", "first", "second", "q", "text"];
 
     /// <summary>Returns a parameter without a description if it has no row.</summary>
     public static OpenApiParameter Of(Operation operation, string name, ParameterLocation place)
