@@ -94,13 +94,27 @@ public sealed class SeedTests(SharedWorker worker)
         Assert.True(campaign.Failures is [], output.ToString());
     }
 
+    [Theory]
+    [Row("G58")]
+    [InlineData(6, "pauses")]
+    [InlineData(7, "pauses", "seats")]
+    public void Paused_workers_stop_and_lose_no_message(long seed, params string[] features)
+    {
+        using var output = new StringWriter();
+        var campaign = new Campaign(worker.Simulator, new(features, []), output);
+
+        campaign.Run(seed);
+
+        Assert.True(campaign.Failures is [], output.ToString());
+    }
+
     [Fact]
     public void The_fixed_seeds_use_every_feature_and_every_fault()
     {
         var used = Seeds.Select(StoryGenerator.Unrestricted.Generate)
             .Concat(SeatSeeds.Select(new StoryGenerator(["seats"], []).Generate))
             .Append(StoryGenerator.Optional.Generate(2))
-            .Append(new StoryGenerator(["holds", "erasing"], []).Generate(1))
+            .Append(new StoryGenerator(["holds", "erasing", "pauses"], []).Generate(1))
             .SelectMany(story => story.Steps.Select(step => step.Feature ?? step.Command.Name)
                 .Concat(story.Features.Select(feature => feature.Name)));
         var all = Feature.CreateAll().Select(feature => feature.Name)

@@ -157,7 +157,7 @@ internal sealed record StoryGenerator(IReadOnlyList<string> Features, IReadOnlyL
         }
 
         var hasSites = dice.Chance(0.15) && given is [];
-        all.RemoveAll(one => one is HoldsFeature or ErasingFeature);
+        all.RemoveAll(one => one is HoldsFeature or ErasingFeature or PausesFeature);
         var count = dice.Pick(2, 3, 4, 5, 6, all.Count);
         var loads = all.Where(one => one is { IsForSites: false }
             and not (DeploymentFeature or ServicesFeature or HandlersFeature));
