@@ -21,7 +21,7 @@ internal sealed class NodeServices
         Delayed = new(node, frame, core.Gates, topics, core.Messaging);
         var eraser = new MessageEraser(
             frame, core.Messaging.Publisher, core.Latest, core.Seats?.Deletion);
-        Erasing = new(frame, eraser, core.TopicActors, Delayed, core.Seats?.CatchUp);
+        Erasing = new(frame, eraser, core.TopicActors, Delayed, core.Groups, core.Seats?.CatchUp);
         Requests = new(node, frame, core.Fleet.Roster, topics, core.Messaging.Publisher);
         Checkpoints = new(node);
         frame.StartJobAt(StartStage.Intake, Checkpoints.Job);

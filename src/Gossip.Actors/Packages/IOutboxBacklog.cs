@@ -10,8 +10,8 @@ internal interface IOutboxBacklog
     /// </summary>
     Task<IEnumerable<(string? Topic, string Description)>> FindDueAsync(CancellationToken stop);
 
-    /// <summary>Lists the timers of a topic, or only the one with a name.</summary>
-    Task<OutboxTimer[]> ListTimersAsync(TopicName topic, string? name, CancellationToken stop) =>
+    /// <summary>Lists the timers, or only those with a topic or a name.</summary>
+    Task<OutboxTimer[]> ListTimersAsync(TopicName? topic, string? name, CancellationToken stop) =>
         Task.FromResult<OutboxTimer[]>([]);
 
     /// <summary>Ends when the outbox has no message with a key that it had at the call.</summary>

@@ -4,13 +4,15 @@ namespace Gossip.Actors.Packages;
 
 /// <summary>The newest row with a name in an outbox's table.</summary>
 /// <param name="Outbox">Tells the outbox from others.</param>
+/// <param name="Topic">The topic to which it will be published.</param>
 /// <param name="Name">The delay key, or else the message id.</param>
 /// <param name="Version">Orders it among the node's writes of that name; null if unknown.</param>
 /// <param name="DueAt">Null for a cancellation.</param>
-/// <param name="Subject">The subject of the message.</param>
+/// <param name="Headers">The headers of the message.</param>
 /// <param name="Bytes">The size of the message.</param>
 internal sealed record OutboxTimer(
-    string Outbox, string Name, long? Version, DateTimeOffset? DueAt, string? Subject, int Bytes);
+    string Outbox, TopicName Topic, string Name, long? Version, DateTimeOffset? DueAt,
+    IReadOnlyDictionary<string, string> Headers, int Bytes);
 
 /// <summary>What an outbox has seen of the node's timers in one topic.</summary>
 internal sealed class TimerSweep

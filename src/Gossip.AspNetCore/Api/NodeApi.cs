@@ -87,6 +87,7 @@ internal sealed class NodeApi(
             new TopicChangeRoute(node, pump, time).Map(routes);
             new EventRoute(node, pump, time).Map(routes);
             new VerifyRoute(node, pump).Map(routes);
+            new FindRoutes(node).Map(routes);
             new TraceRoutes(node).Map(routes);
             new SubscriptionRoutes(node).Map(routes);
             new GroupRoutes(node, time).Map(routes);

@@ -85,6 +85,8 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(SyncsShape))]
 [JsonSerializable(typeof(VerifyRequestShape))]
 [JsonSerializable(typeof(VerificationShape))]
+[JsonSerializable(typeof(StoryShape))]
+[JsonSerializable(typeof(SearchShape))]
 [JsonSerializable(typeof(TraceShape))]
 [JsonSerializable(typeof(CausalityShape))]
 [JsonSerializable(typeof(DiagnosisShape))]

@@ -1,16 +1,24 @@
+using System.Text.Json.Serialization;
 using Gossip.Actors.Delayed;
+using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// A delayed message that waits. MessageId is its delay key, if it has one. DueAt is in Unix
-/// milliseconds.
+/// milliseconds. InOutbox is true if it is a row in an outbox of the node's application.
 /// </summary>
 internal sealed record DelayedMessageShape(
-    string MessageId, long DueAt, string Author, string? Subject, int Bytes);
+    string MessageId, long DueAt, string Author, string? Subject, int Bytes,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Type = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? PartitionKey = null,
+    bool InOutbox = false);
 
-/// <summary>A page of delayed messages. Next is the id after which to continue, or null.</summary>
-internal sealed record DelayedPageShape(DelayedMessageShape[] Messages, string? Next)
+/// <summary>
+/// A page of delayed messages. Next is the id after which to continue, or null. Total counts the
+/// messages of all pages.
+/// </summary>
+internal sealed record DelayedPageShape(DelayedMessageShape[] Messages, string? Next, int Total = 0)
 {
     /// <summary>All recurring messages of the topic. Only the first page has them.</summary>
     public RecurringShape[]? Recurring { get; init; }

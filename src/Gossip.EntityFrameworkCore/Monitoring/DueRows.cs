@@ -43,7 +43,7 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
     }
 
     public async Task<OutboxTimer[]> ListTimersAsync(
-        TopicName topic, string? name, CancellationToken stop)
+        TopicName? topic, string? name, CancellationToken stop)
     {
         if (outbox.Monitor.Refusal is not null)
         {
@@ -99,14 +99,17 @@ internal sealed class DueRows(DbOutbox outbox) : IOutboxBacklog
         }
     }
 
-    /// <summary>A public topic has one spelling, but an owned one has several.</summary>
+    /// <summary>
+    /// A public topic has one spelling, but an owned one has several. Null stands for all topics.
+    /// </summary>
     private async Task<List<string>> ListSpellingsAsync(
-        DbContext db, TopicName topic, CancellationToken stop)
+        DbContext db, TopicName? topic, CancellationToken stop)
     {
-        var all = topic.IsPublic
-            ? [topic.Value]
+        var all = topic is { IsPublic: true, Value: var only }
+            ? [only]
             : await db.Rows<OutboxMessage>().Select(row => row.Topic).Distinct()
                 .ToListAsync(stop).ConfigureAwait(false);
-        return all.FindAll(text => OutboxTimers.NameOf(outbox.Node, text) == topic);
+        return all.FindAll(
+            text => OutboxTimers.NameOf(outbox.Node, text) is { } name && name == (topic ?? name));
     }
 }

@@ -60,6 +60,11 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
     public async Task<IEnumerable<OutboxTimer>> ListAsync(
         DbContext db, string? name, CancellationToken stop)
     {
+        if (OutboxTimers.NameOf(outbox.Node, topic) is not { } resolved)
+        {
+            return [];
+        }
+
         var all = db.Rows<OutboxMessage>().Where(row => row.Topic == topic);
         var rows = await (name is null ? all : all.Where(row => row.MessageId == name))
             .Where(row => row.Failures > 0 || row.LastError == null)
@@ -71,11 +76,11 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
                where content.Instructions.Replaces || row.NotBefore == row.DueAt
                orderby row.Id descending
                group new OutboxTimer(
-                   Identity, row.MessageId, RowVersions.Of(content),
+                   Identity, resolved, row.MessageId, RowVersions.Of(content),
                    content.Instructions.Cancels
                        ? null
                        : DateTimeOffset.FromUnixTimeMilliseconds(row.DueAt),
-                   content.Headers.GetValueOrDefault("subject"), row.Length)
+                   content.Headers, row.Length)
                    by row.MessageId into named
                select named.First();
     }

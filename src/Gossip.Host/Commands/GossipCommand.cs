@@ -124,6 +124,7 @@ internal static class GossipCommand
             ]),
             ("Troubleshoot",
             [
+                FindCommand.Create(time),
                 DoctorCommand.Create(time),
                 DiagnoseCommand.Create(time),
                 TraceCommand.Create(),

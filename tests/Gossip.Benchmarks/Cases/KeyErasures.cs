@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Benchmarks.Cases;
 
 /// <summary>
-/// Finds and erases keys with the same number of messages in a topic, and in one that is ten times
-/// as large. Each entry has the messages of a hundred customers.
+/// Shows and erases keys with the same number of messages in a topic, and in ones that are ten and
+/// a hundred times as large. Each entry has the messages of a hundred customers.
 /// </summary>
 internal sealed class KeyErasures : ICase
 {
@@ -18,9 +18,13 @@ internal sealed class KeyErasures : ICase
     {
         var most = Math.Max(10 * PerKey * PerEntry, settings.Count ?? 1_000_000);
         await MeasureAsync(settings, PerKey * PerEntry);
-        var (small, large) =
-            (await MeasureAsync(settings, most / 10), await MeasureAsync(settings, most));
-        foreach (var cost in new[] { small, large })
+        List<Cost> costs = [];
+        foreach (var messages in new[] { Math.Max(PerKey * PerEntry, most / 100), most / 10, most })
+        {
+            costs.Add(await MeasureAsync(settings, messages));
+        }
+
+        foreach (var cost in costs)
         {
             report.Add(new()
             {
@@ -30,7 +34,9 @@ internal sealed class KeyErasures : ICase
                 ["index_ms"] = Math.Round(cost.Index),
                 ["find_ms"] = Math.Round(cost.Find, 1),
                 ["erase_ms"] = Math.Round(cost.Erase, 1),
-                ["ratio"] = Math.Round(cost.Erase / small.Erase, 2),
+                ["ratio"] = Math.Round(cost.Erase / costs[1].Erase, 2),
+                ["story_ms"] = Math.Round(cost.Story, 1),
+                ["story_ratio"] = Math.Round(cost.Story / costs[0].Story, 2),
             });
         }
     }
@@ -56,21 +62,26 @@ internal sealed class KeyErasures : ICase
                         numbers.Select(n => body with { PartitionKey = $"c{n % customers}" }));
                 }
             });
+            await node.Groups.ResetAsync("orders", "billing", StartAt.Beginning);
             var index = await TimeAsync(() => node.Erasing.Keys.Job.Run(default));
-            List<double> finds = [], erasures = [];
-            foreach (var key in Enumerable.Range(0, Keys).Select(i => $"c{i * customers / Keys}"))
+            List<double> stories = [], finds = [], erasures = [];
+            var keys = Enumerable.Range(0, Keys).Select(i => $"c{i * customers / Keys}").ToList();
+            foreach (var key in keys)
             {
-                finds.Add(await TimeAsync(() => node.Erasing.Keys.FindAsync(topic, key, default)));
-                erasures.Add(await TimeAsync(async () =>
-                {
-                    if ((await node.EraseAsync("orders", key)).Messages != PerKey)
-                    {
-                        throw new InvalidOperationException($"Messages of {key} were not found.");
-                    }
-                }));
+                stories.Add(await TimeAsync(async () => Check(
+                    key,
+                    (await node.Erasing.Finder.FindAsync(key, t => !t.IsInternal, PerKey, default))
+                        .Messages.Count)));
             }
 
-            return new(messages, publish, index, Median(finds), Median(erasures));
+            foreach (var key in keys)
+            {
+                finds.Add(await TimeAsync(() => node.Erasing.Keys.FindAsync(topic, key, default)));
+                erasures.Add(await TimeAsync(
+                    async () => Check(key, (await node.EraseAsync("orders", key)).Messages)));
+            }
+
+            return new(messages, publish, index, Median(stories), Median(finds), Median(erasures));
         }
         finally
         {
@@ -78,6 +89,14 @@ internal sealed class KeyErasures : ICase
         }
 
         static double Median(List<double> all) => all.Order().ElementAt(all.Count / 2);
+    }
+
+    private static void Check(string key, long messages)
+    {
+        if (messages != PerKey)
+        {
+            throw new InvalidOperationException($"Messages of {key} were not found.");
+        }
     }
 
     private static async Task<double> TimeAsync(Func<Task> work)
@@ -89,5 +108,5 @@ internal sealed class KeyErasures : ICase
 
     /// <summary>The times are in milliseconds.</summary>
     private sealed record Cost(
-        int Messages, double Publish, double Index, double Find, double Erase);
+        int Messages, double Publish, double Index, double Story, double Find, double Erase);
 }

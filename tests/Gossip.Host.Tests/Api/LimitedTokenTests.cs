@@ -254,6 +254,7 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
             "{type}" => Actors.Entities.KeyValue.Name,
             _ => "g",
         });
+        path += pattern switch { "/find" => "?q=text", "/search" => "?text=text", _ => "" };
         return client.SendAsync(
             new(new(method), path), HttpCompletionOption.ResponseHeadersRead);
     }

@@ -94,6 +94,7 @@ public sealed class EmbeddedCommandTests(SharedNode shared) : IClassFixture<Shar
         await publisher.PublishAsync("reminders", "replaced", Tomorrow("c"));
         shop.Publish("reminders", "row", Tomorrow("a"));
         shop.Publish("reminders", "row", Tomorrow("c"));
+        shop.Publish("unjoined", "row", Tomorrow("d") with { DelayKey = null, MessageId = "d" });
         await shop.SaveChangesAsync();
 
         var cancel = await InProcess.RunAsync(
@@ -102,9 +103,14 @@ public sealed class EmbeddedCommandTests(SharedNode shared) : IClassFixture<Shar
         Assert.True(cancel.Code == ExitCode.Done, cancel.Error);
         Assert.Equal("b 6 bytes, then b", await ReadPageAsync("limit=1"));
         Assert.Equal("c 3 bytes, then ", await ReadPageAsync("after-id=b"));
+        var story = JsonNode.Parse(await app.TextAsync("GET /gossip/find?q=ann"))!;
+        Assert.Equal(
+            ["b false", "c true", "d true"],
+            story["timers"]!.AsArray().Select(timer => $"{timer!["messageId"]} {timer["inOutbox"]}")
+                .Order(StringComparer.Ordinal));
 
         static PublishOptions Tomorrow(string key) =>
-            new() { Delay = TimeSpan.FromDays(1), DelayKey = key };
+            new() { Delay = TimeSpan.FromDays(1), DelayKey = key, PartitionKey = "ann" };
 
         async Task<string> ReadPageAsync(string query)
         {

@@ -37,6 +37,13 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
             [(1, Others), (51, Others), (101, Others), (Entries + 1, 0)],
             found.Select(each => ((int)each.Dot.Seq, Assert.Single(each.Indexes))));
         Assert.InRange(store.Counts.Value.Sum(), 4, Entries / 4);
+
+        store.Counts.Value = [];
+        var story = await node.Erasing.Finder.FindAsync("ann", _ => true, 3, default);
+
+        Assert.Equal([51, 101, Entries + 1], story.Messages.Select(each => each.Header.Seq));
+        Assert.Equal(1, story.Omitted);
+        Assert.InRange(store.Counts.Value.Sum(), 4, Entries / 4);
         await cluster.StopAsync(node);
     }
 
@@ -51,6 +58,8 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         var progress = (long)(await shop.QueryAsync(
             "SELECT position FROM gossip_seats.partition_key_progress"))!;
         Assert.Equal((progress * Others) + 3, await CountRowsAsync(shop));
+        var story = await other.Erasing.Finder.FindAsync("ann", _ => true, 10, default);
+        Assert.Equal([1, 51, 101], story.Messages.Select(each => each.Header.Seq));
         await PublishAsync(one, "ann-secret", "eve-secret", "bob-late");
 
         var erased = await Task.WhenAll(

@@ -25,10 +25,11 @@ internal sealed partial class DelayedMessages
     private readonly Lock _versionGate = new();
     private long _lastVersion;
 
-    /// <summary>Lists the rows in the outboxes of the node's application, or those with a name.
+    /// <summary>
+    /// Lists the rows in the outboxes of the node's application, or those with a topic or a name.
     /// </summary>
-    public Func<TopicName, string?, CancellationToken, Task<OutboxTimer[]>> ReadRows { get; set; } =
-        (_, _, _) => Task.FromResult<OutboxTimer[]>([]);
+    public Func<TopicName?, string?, CancellationToken, Task<OutboxTimer[]>> ReadRows { get; set; }
+        = (_, _, _) => Task.FromResult<OutboxTimer[]>([]);
 
     /// <summary>Returns the version of a write that is made now, and replaces what is known.
     /// </summary>
@@ -103,13 +104,21 @@ internal sealed partial class DelayedMessages
         ];
     }
 
-    /// <summary>Returns the rows of the application's outboxes that no write has overridden.
+    /// <summary>
+    /// Returns the rows of the application's outboxes that no write has overridden, for one topic
+    /// or for all.
     /// </summary>
-    public async Task<OutboxTimer[]> ListRowsAsync(TopicRef topic, CancellationToken stop)
+    public async Task<OutboxTimer[]> ListRowsAsync(TopicRef? topic, CancellationToken stop)
     {
-        var rows = await ReadRows(topic.Name, null, stop).ConfigureAwait(false);
-        var view = rows.Length == 0 ? null : await ReadAsync(topic, stop).ConfigureAwait(false);
-        return Array.FindAll(rows, row => !IsOverridden(view, row.Outbox, row.Name, row.Version));
+        List<OutboxTimer> valid = [];
+        var all = await ReadRows(topic?.Name, null, stop).ConfigureAwait(false);
+        foreach (var rows in all.GroupBy(row => row.Topic))
+        {
+            var view = await ReadAsync(_node.Find(rows.Key), stop).ConfigureAwait(false);
+            valid.AddRange(rows.Where(r => !IsOverridden(view, r.Outbox, r.Name, r.Version)));
+        }
+
+        return [.. valid];
     }
 
     /// <summary>A deletion keeps no content, so the hash of the outbox is a part of the key.

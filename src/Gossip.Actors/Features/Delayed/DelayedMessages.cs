@@ -171,13 +171,13 @@ internal sealed partial class DelayedMessages : IScheduleStore
         bool IsSelected(KeyedWrite write) => !write.IsDeletion && selects(write);
     }
 
-    /// <summary>Finds the messages that were published with the id of a delayed one.</summary>
-    public async Task<IEnumerable<Receipt>> FindPublishedAsync(
-        TopicRef topic, string id, CancellationToken stop)
+    /// <summary>Finds the entries that were published with the ids of delayed messages.</summary>
+    public async Task<IEnumerable<EntryId>> FindPublishedAsync(
+        TopicRef topic, IEnumerable<string> ids, CancellationToken stop)
     {
-        UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
+        UInt128[] hashes = [.. ids.Select(id => IdentifiedMessage.HashOf(topic.Id, id))];
         var found = await _published.FindAsync(topic, hashes, false, stop).ConfigureAwait(false);
-        return found[0].Select(message => message.Receipt);
+        return found.SelectMany(copies => copies).Select(copy => copy.Receipt.Entry).Distinct();
     }
 
     /// <summary>Says whether a cancellation would now find a message that waits.</summary>
@@ -207,6 +207,31 @@ internal sealed partial class DelayedMessages : IScheduleStore
         var values = await _node.OpenLatestAsync(name.Value, null, stop).ConfigureAwait(false);
         var page = await values.ListAsync("", after, limit, stop).ConfigureAwait(false);
         return [.. page.Select(value => new Schedule(value))];
+    }
+
+    /// <summary>Lists the delayed messages of a topic in no order, without recurring ones.
+    /// </summary>
+    /// <param name="topic">The topic, which need not be joined.</param>
+    /// <param name="rows">Its part of the result of <see cref="ListRowsAsync"/>.</param>
+    /// <param name="stop">Cancels the read.</param>
+    public async Task<IEnumerable<WaitingMessage>> ListWaitingAsync(
+        TopicName topic, IEnumerable<OutboxTimer> rows, CancellationToken stop)
+    {
+        KeyedWrite[] stored = [];
+        if (_node.Find(topic) is { } joined
+            && _node.Find(CompanionTopics.SchedulesOf(joined.Id).Name) is { } schedules)
+        {
+            await _node.OpenLatestAsync(schedules.Name.Value, null, stop).ConfigureAwait(false);
+            stored = FindOpen(joined)?.View.List("", null, int.MaxValue) ?? [];
+        }
+
+        // A schedule with the name of a row is older than that, and is about to be deleted.
+        var named = rows.ToLookup(row => row.Name, StringComparer.Ordinal);
+        return stored
+            .Where(write => !RecurrenceRecord.IsRecord(write.Content) && !named.Contains(write.Key))
+            .Select(write => WaitingMessage.Of(topic, write))
+            .Concat(named.SelectMany(all => all).Select(WaitingMessage.Of))
+            .OfType<WaitingMessage>();
     }
 
     /// <summary>A write must replace what another instance has just written for its id or key.

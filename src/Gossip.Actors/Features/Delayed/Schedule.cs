@@ -29,8 +29,6 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
 
     public long Version => stored.Version;
 
-    public bool IsRecurring => RecurrenceRecord.Parse(stored) is not null;
-
     /// <summary>Null if the schedule is malformed.</summary>
     public DateTimeOffset? DueAt =>
         MessageExpiry.Parse(stored.Headers.GetValueOrDefault(Payload.DueHeader));
@@ -45,17 +43,19 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         new(Name, Author, Version, Index, DueAt?.ToUnixTimeMilliseconds());
 
     /// <summary>The message to publish. It has no due time, so it is not delayed again.</summary>
-    public Payload Message => new(stored.Value,
-    [
-        .. from header in stored.Headers
-           where header.Key.StartsWith(MessagePrefix, StringComparison.Ordinal)
-           where header.Key != MessagePrefix + Payload.DueHeader
-           select KeyValuePair.Create(
-               header.Key == KeyedIdHeader
-                   ? Payload.MessageIdHeader
-                   : header.Key[MessagePrefix.Length..],
-               header.Value),
-    ]);
+    public Payload Message => new(stored.Value, [.. MessageHeadersIn(stored.Headers)]);
+
+    /// <summary>Returns the message's own headers among those of its schedule.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> MessageHeadersIn(
+        IEnumerable<KeyValuePair<string, string>> headers) =>
+        from header in headers
+        where header.Key.StartsWith(MessagePrefix, StringComparison.Ordinal)
+        where header.Key != MessagePrefix + Payload.DueHeader
+        select KeyValuePair.Create(
+            header.Key == KeyedIdHeader
+                ? Payload.MessageIdHeader
+                : header.Key[MessagePrefix.Length..],
+            header.Value);
 
     /// <summary>Returns the write that schedules a message with an id and a due time.</summary>
     public static LatestWrite CreateWrite(Payload message, int index)

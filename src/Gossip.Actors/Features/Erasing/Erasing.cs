@@ -20,16 +20,19 @@ internal sealed class Erasing
 
     public Erasing(
         NodeFrame frame, MessageEraser eraser, TopicActors actors, DelayedMessages delayed,
-        SeatCatchUp? seats)
+        GroupParts groups, SeatCatchUp? seats)
     {
         (_frame, _eraser, _delayed, _seats) = (frame, eraser, delayed, seats);
         Keys = new(frame);
+        Finder = new(frame, Keys, new(frame, Keys, groups), delayed);
         _letters = new(frame, actors, eraser);
         frame.StartJobAt(StartStage.Intake, Keys.Job);
         frame.StartJobAt(StartStage.Intake, _letters.Job);
     }
 
     public KeyLookup Keys { get; }
+
+    public MessageFinder Finder { get; }
 
     /// <summary>Removes the messages with a key from the outboxes of the node's application.
     /// </summary>
@@ -94,17 +97,11 @@ internal sealed class Erasing
                 : (TopicRef?)null;
 
         // Schedules go first, because only the message has the id by which a retry finds them.
-        List<Unerased> left = [];
-        foreach (var payload in payloads)
-        {
-            var messageId = scheduled is null
-                ? payload.HeaderOf(Payload.MessageIdHeader)
-                : Schedule.MessageIdIn(payload.HeaderOf(LatestHeaders.Key), payload);
-            left.AddRange(messageId is null ? [] : await EraseDelayedAsync(
-                    scheduled ?? place, messageId, payload, scheduled is not null, stop)
-                .ConfigureAwait(false));
-        }
-
+        var byId = payloads.ToLookup(payload => scheduled is null
+            ? payload.HeaderOf(Payload.MessageIdHeader)
+            : Schedule.MessageIdIn(payload.HeaderOf(LatestHeaders.Key), payload));
+        var left = await EraseDelayedAsync(scheduled ?? place, byId, scheduled is not null, stop)
+            .ConfigureAwait(false);
         if (scheduled is null)
         {
             left.AddRange(await _eraser.EraseAsync(place, [named], ValuesIf(force), stop)
@@ -191,9 +188,10 @@ internal sealed class Erasing
     /// from the other, and its data tells it from another message that has used that id.
     /// </summary>
     private async Task<List<Unerased>> EraseDelayedAsync(
-        TopicRef topic, string id, Payload message, bool isSchedule, CancellationToken stop)
+        TopicRef topic, ILookup<string?, Payload> byId, bool isSchedule, CancellationToken stop)
     {
-        if (SchedulesOf(topic) is not { } schedules)
+        var ids = byId.Select(messages => messages.Key).OfType<string>().ToList();
+        if (ids.Count == 0 || SchedulesOf(topic) is not { } schedules)
         {
             return [];
         }
@@ -205,11 +203,11 @@ internal sealed class Erasing
             .ConfigureAwait(false);
         var left = await _eraser.EraseAsync(schedules, writes, LatestWrites.Superseded, stop)
             .ConfigureAwait(false);
-        foreach (var receipt in isSchedule
-            ? await _delayed.FindPublishedAsync(topic, id, stop).ConfigureAwait(false)
+        foreach (var id in isSchedule
+            ? await _delayed.FindPublishedAsync(topic, ids, stop).ConfigureAwait(false)
             : [])
         {
-            if (await _frame.Storage.AskAsync(store => store.FindAsync(receipt.Entry, stop))
+            if (await _frame.Storage.AskAsync(store => store.FindAsync(id, stop))
                 .ConfigureAwait(false) is { } entry)
             {
                 var copy = FoundMessages.In(
@@ -221,8 +219,9 @@ internal sealed class Erasing
 
         return left;
 
-        bool IsSame(string? name, Payload other) => Schedule.MessageIdIn(name, other) == id
-            && !KeyedWrite.IsDeletionIn(other) && other.Data.Span.SequenceEqual(message.Data.Span);
+        bool IsSame(string? name, Payload other) => Schedule.MessageIdIn(name, other) is { } id
+            && !KeyedWrite.IsDeletionIn(other)
+            && byId[id].Any(message => other.Data.Span.SequenceEqual(message.Data.Span));
     }
 
     /// <summary>Takes letters off a list when the nodes that have written them erase them.

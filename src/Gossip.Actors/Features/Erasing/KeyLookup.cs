@@ -59,6 +59,27 @@ internal sealed class KeyLookup(NodeFrame frame)
         TopicId topic, Func<Payload, bool> selects, CancellationToken stop) =>
         SelectAsync(topic, key: null, selects, stop);
 
+    /// <summary>
+    /// Visits the messages with a key, or all if that is null, without keeping them. Those without
+    /// a position come first, and again if they get one meanwhile. The others come in their order.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task VisitAsync(
+        TopicRef topic, string? key, Action<FoundMessage> visit, CancellationToken stop) =>
+        frame.Storage.DoAsync(async store =>
+        {
+            var header = HeaderIn(topic.Name);
+            await foreach (var entry in
+                ReadCandidatesAsync(store, topic.Id, key, stop).ConfigureAwait(false))
+            {
+                if (key is null || MayHaveKeys(entry.Entry))
+                {
+                    FoundMessage.In(topic, entry, m => key is null || m.HeaderOf(header) == key)
+                        .ForEach(visit);
+                }
+            }
+        });
+
     /// <summary>Returns null if the topic is in memory or in a custom store.</summary>
     public SqlKeyIndex? IndexOf(TopicId topic) =>
         StoreFeatures.Of(RoutedStore.PartOf(frame.Storage.Store, topic)).Database?.KeyIndex;
@@ -75,12 +96,13 @@ internal sealed class KeyLookup(NodeFrame frame)
     private Task<List<FoundMessages>> SelectAsync(
         TopicId topic, string? key, Func<Payload, bool> selects, CancellationToken stop) =>
         frame.Storage.AskAsync(store => ReadCandidatesAsync(store, topic, key, stop)
+            .Select(candidate => candidate.Entry)
             .Where(entry => key is null || MayHaveKeys(entry))
             .Select(entry => FoundMessages.In(entry, selects))
             .Where(found => found.Indexes.Length > 0).DistinctBy(found => found.Entry)
             .ToListAsync(stop).AsTask());
 
-    private async IAsyncEnumerable<Entry> ReadCandidatesAsync(
+    private async IAsyncEnumerable<DeliveredEntry> ReadCandidatesAsync(
         IEntryStore store, TopicId topic, string? key,
         [EnumeratorCancellation] CancellationToken stop)
     {
@@ -94,7 +116,7 @@ internal sealed class KeyLookup(NodeFrame frame)
             await foreach (var entry in
                 store.ScanAsync(topic, row.Log, first, last, stop).ConfigureAwait(false))
             {
-                yield return entry;
+                yield return new(0, entry);
             }
         }
 
@@ -104,9 +126,9 @@ internal sealed class KeyLookup(NodeFrame frame)
         foreach (var position in positions)
         {
             if (await store.ReadDeliveredAsync(topic, position - 1, 1, 1, stop)
-                .ConfigureAwait(false) is [var found])
+                .ConfigureAwait(false) is [var found] && found.Position == position)
             {
-                yield return found.Entry;
+                yield return found;
             }
         }
 
@@ -119,7 +141,7 @@ internal sealed class KeyLookup(NodeFrame frame)
             through = reached.Position;
             foreach (var delivered in page)
             {
-                yield return delivered.Entry;
+                yield return delivered;
             }
         }
     }

@@ -32,7 +32,11 @@ internal static class RepublishedMessage
         message.HeaderOf(CheckHeader) is { } check && check == CheckOf(message, topic);
 
     public static bool IsFor(this Payload message, GroupId group) =>
-        !message.IsRepublishedIn(group.Topic) || message.HeaderOf(GroupHeader) == group.Name;
+        (GroupOf(message, group.Topic) ?? group.Name) == group.Name;
+
+    /// <summary>Returns null for a message that is meant for all readers.</summary>
+    public static string? GroupOf(Payload message, TopicId topic) =>
+        message.IsRepublishedIn(topic) ? message.HeaderOf(GroupHeader) ?? "" : null;
 
     /// <summary>Returns a message as it was first published.</summary>
     public static Payload OriginalOf(Payload message, TopicId topic) =>

@@ -55,6 +55,7 @@ internal static class TopicRouteRules
             $"{Group}/extend", $"{Group}/leave", $"{Group}/retry", $"{Group}/reset",
             $"{Group}/discard", $"{Letter}/retry", $"{Letter}/discard",
             $"{Group}/failing/retry-now", $"{Group}/failing/give-up",
+            $"{Group}/pause", $"{Group}/resume",
             $"{Topic}/join", $"{Topic}/end", $"{Topic}/skip", $"{Topic}/actors/{{actor}}/resume",
         ]),
         (TopicRule.InPath, "PUT",
@@ -79,6 +80,7 @@ internal static class TopicRouteRules
         ]),
         (TopicRule.Metrics, "GET", ["/metrics"]),
         (TopicRule.ByRoute, "GET", ["/version", "/events", "/topic-changes", "/dashboard/stream"]),
+        (TopicRule.ByRoute, "GET", ["/find", "/search"]),
     ];
 
     /// <summary>The rules by route, such as <c>GET /topics</c>.</summary>

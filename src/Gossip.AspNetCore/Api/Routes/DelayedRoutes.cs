@@ -1,7 +1,5 @@
 using Gossip.Actors;
 using Gossip.Actors.Delayed;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 
@@ -25,18 +23,11 @@ internal sealed class DelayedRoutes(GossipNode node)
             .Needs(Scope.Publish);
     }
 
-    private static DelayedMessageShape Shape(Schedule schedule)
-    {
-        var message = schedule.Message;
-        return new(
-            schedule.Name, schedule.DueAt?.ToUnixTimeMilliseconds() ?? 0, schedule.Author,
-            message.HeaderOf(Payload.SubjectHeader), message.Data.Length);
-    }
-
     /// <summary>A row has no author yet, and this node is one of those that may publish it.
     /// </summary>
-    private DelayedMessageShape Shape(OutboxTimer row) => new(
-        row.Name, row.DueAt!.Value.ToUnixTimeMilliseconds(), $"{node.Did}", row.Subject, row.Bytes);
+    private DelayedMessageShape Shape(WaitingMessage message) => new(
+        message.Name, message.DueAt, $"{message.Author ?? node.Did}", message.Subject,
+        message.Bytes, message.TypeName, message.PartitionKey, message.IsInOutbox);
 
     private async Task<DelayedPageShape> ListAsync(HttpContext context)
     {
@@ -44,21 +35,12 @@ internal sealed class DelayedRoutes(GossipNode node)
         var topic = node.GetTopic(RequestParameters.Topic(context));
         var (after, stop) = ((string?)context.Request.Query["after-id"], context.RequestAborted);
         var recurring = await node.DelayedMessages.Recurring.ListAsync(topic.Id, stop);
-        var rows = (await node.DelayedMessages.ListRowsAsync(topic, stop))
-            .ToLookup(row => row.Name, StringComparer.Ordinal);
-        var count = limit + 1 + recurring.Count + rows.Count;
-        var stored = await node.DelayedMessages.ListAsync(topic, after, count, stop);
-
-        // A schedule with the name of a row is older than that, and is about to be deleted.
-        DelayedMessageShape[] found =
-        [
-            .. stored.Where(each => !each.IsRecurring && !rows.Contains(each.Name)).Select(Shape)
-                .Concat(rows.SelectMany(all => all).Where(row => row.DueAt is not null)
-                    .Where(row => string.CompareOrdinal(row.Name, after) > 0).Select(Shape))
-                .OrderBy(message => message.MessageId, StringComparer.Ordinal).Take(limit + 1),
-        ];
-        var next = found.Length > limit ? found[limit - 1].MessageId : null;
-        return new([.. found.Take(limit)], next)
+        var rows = await node.DelayedMessages.ListRowsAsync(topic, stop);
+        var all = (await node.DelayedMessages.ListWaitingAsync(topic.Name, rows, stop)).ToList();
+        var found = all.Where(message => string.CompareOrdinal(message.Name, after) > 0)
+            .OrderBy(message => message.Name, StringComparer.Ordinal).Take(limit + 1).ToList();
+        var next = found.Count > limit ? found[limit - 1].Name : null;
+        return new([.. found.Take(limit).Select(Shape)], next, all.Count)
         {
             Recurring = string.IsNullOrEmpty(after) ? [.. recurring.Select(RecurringShape.Of)] : [],
         };

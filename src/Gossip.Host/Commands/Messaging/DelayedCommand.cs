@@ -28,7 +28,8 @@ internal static class DelayedCommand
         var topic = Topic();
         return new Command("list", CommandHelp.Of(
             "Prints the messages that wait, earliest first, and the recurring messages.",
-            "With --json, it prints one object for each page, in the order of the ids.",
+            "It includes those in the outboxes of the node's application. With --json, it prints "
+            + "one object for each page, in the order of the ids.",
             "gossip delayed list reminders"))
         {
             topic,
@@ -53,20 +54,23 @@ internal static class DelayedCommand
                     ("DUE", m => Terminal.Time(m.DueAt)),
                     ("ID", m => m.MessageId),
                     ("BYTES", m => m.Bytes),
-                    ("SUBJECT", m => m.Subject));
+                    ("SUBJECT", m => m.Subject),
+                    (Heading.Unless("TYPE", "-"), m => m.Type ?? "-"),
+                    (Heading.Unless("KEY", "-"), m => m.PartitionKey ?? "-"),
+                    (Heading.Unless("WAITS IN", "topic"), m => m.InOutbox ? "outbox" : "topic"));
             }
 
             if (!call.Terminal.IsJson && recurring.Count > 0)
             {
-                PrintRecurring(call.Terminal, recurring);
+                PrintRecurring(call, recurring);
             }
 
             return ExitCode.Done;
         });
     }
 
-    private static void PrintRecurring(Terminal terminal, List<RecurringShape> recurring) =>
-        terminal.Table(
+    private static void PrintRecurring(ClientCall call, List<RecurringShape> recurring) =>
+        call.Terminal.Table(
             recurring.OrderBy(message => message.NextAt),
             ("RECURRING", m => m.Name),
             ("CRON", m => m.Cron),
@@ -74,7 +78,7 @@ internal static class DelayedCommand
             ("LAST", m => m.LastAt is { } last ? Terminal.Time(last) : "never"),
             ("NEXT", m => Terminal.Time(m.NextAt)),
             ("STATE", m => (m.Overdue ? "overdue" : "waiting")
-                + (m.DeclaredHere ? "" : ", not declared here")));
+                + (m.DeclaredHere || call.Database is not null ? "" : ", not declared here")));
 
     private static Command Cancel()
     {

@@ -54,8 +54,7 @@ internal sealed class ViewerAccess(string? secret)
 
         if (route == Delayed)
         {
-            context.Response.Headers[ApiNames.WarningHeader] =
-                "Delayed messages that wait in an application's outbox are not listed.";
+            context.Response.Headers[ApiNames.WarningHeader] = FindRoutes.NoOutboxes;
         }
 
         return next(context);

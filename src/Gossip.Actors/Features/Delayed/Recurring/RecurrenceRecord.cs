@@ -51,6 +51,8 @@ internal sealed record RecurrenceRecord(
         CompleteSince = start,
     };
 
+    public static bool IsRecord(Payload write) => write.HeaderOf(NameHeader) is not null;
+
     /// <summary>Returns null for a delayed message, and for a malformed record.</summary>
     public static RecurrenceRecord? Parse(LatestValue<ReadOnlyMemory<byte>> stored)
     {

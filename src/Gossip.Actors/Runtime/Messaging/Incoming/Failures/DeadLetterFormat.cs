@@ -96,6 +96,13 @@ internal static class DeadLetterFormat
             id.ToString(), letter.Headers.GetValueOrDefault(ErrorHeader, ""), attempts, letter);
     }
 
+    /// <summary>Returns what a dead letter says about the failure.</summary>
+    public static (int? Attempts, string? Error) FailureIn(Payload letter) => (
+        int.TryParse(letter.HeaderOf(AttemptsHeader), CultureInfo.InvariantCulture, out var count)
+            ? count
+            : null,
+        letter.HeaderOf(ErrorHeader));
+
     /// <summary>Returns when the message of a dead letter expires, or null.</summary>
     public static DateTimeOffset? ExpiryOf(Payload letter) =>
         MessageExpiry.Parse(letter.HeaderOf(ExpiresHeader));
