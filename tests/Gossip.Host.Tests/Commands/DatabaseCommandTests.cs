@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Storage;
 using Gossip.Host.Contracts;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 
 namespace Gossip.Host.Tests.Commands;
@@ -124,6 +125,46 @@ public sealed class DatabaseCommandTests(PostgresServer server) : IClassFixture<
             [ids[1]], IdsIn(await shop.RunAsync("group", "dead-letters", "orders", "billing")));
     }
 
+    [PostgresFact]
+    public async Task A_pause_stops_a_running_worker_and_one_that_starts_later()
+    {
+        await using var shop = await StartWithDeadLetterAsync();
+
+        await shop.RunAsync("group", "pause", "orders", "billing");
+        await WaitUntilPausedAsync();
+        await shop.PublishAsync("good-3");
+        await shop.DisposeAsync();
+        await shop.StartWorkerAsync();
+        await WaitUntilPausedAsync();
+        var shown = await shop.RunAsync("group", "show", "orders", "billing");
+
+        Assert.Contains("workers: not stored", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("good-3", shop.Handled);
+        await shop.RunAsync("group", "resume", "orders", "billing");
+        await shop.WaitForHandledAsync(3);
+
+        Task WaitUntilPausedAsync() => Cluster.UntilAsync(
+            () => Task.FromResult(
+                shop.First.Groups.Find("orders", "billing")?.Workers is [{ State: "paused" }]),
+            () => "The worker has not paused.");
+    }
+
+    [PostgresFact]
+    public async Task Only_a_dead_letter_whose_message_was_deleted_stays_after_a_retry()
+    {
+        await using var shop = await StartWithDeadLetterAsync();
+        await shop.First.PurgeTopicAsync("orders", force: true);
+        await shop.PublishAsync("bad-2");
+        await shop.WaitForGroupAsync(("deadLetters", 2), ("lag", 0));
+        shop.Broken.Clear();
+
+        var result = JsonNode.Parse(await shop.RunAsync([.. Retry, "--json"]))!;
+
+        Assert.Equal((1, 1), ((int)result["sentBack"]!, (int)result["unavailable"]!));
+        await shop.WaitForGroupAsync(("deadLetters", 1), ("lag", 0));
+        Assert.Equal("bad-2", shop.Handled.Last());
+    }
+
     [PostgresTheory]
     [InlineData("off", "lets this role only read")]
     [InlineData("on", "does not accept writes")]
@@ -181,9 +222,12 @@ public sealed class DatabaseCommandTests(PostgresServer server) : IClassFixture<
         var unchosen = await FailAsync(shop.Database);
         var unknown = await FailAsync(shop.Database, "", "--network", "north");
         var west = await shop.RunAsync("topics", "--network", "west");
+        var (_, _, other) = await InProcess.RunAsync(
+            "group", "list", "sunrise", "--network", "west", "--database", shop.Database);
 
         Assert.Contains("'east', 'west'. Choose one", unchosen, StringComparison.Ordinal);
         Assert.Contains("has no network 'north'", unknown, StringComparison.Ordinal);
+        Assert.Contains("database has no topic 'sunrise'", other, StringComparison.Ordinal);
         Assert.Contains("sunset", west, StringComparison.Ordinal);
         Assert.DoesNotContain("sunrise", west, StringComparison.Ordinal);
     }

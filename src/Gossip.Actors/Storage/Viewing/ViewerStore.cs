@@ -26,6 +26,10 @@ internal sealed class ViewerStore
 
     public override bool IsReadOnly => true;
 
+    /// <summary>A fault means that messages cannot be stored. The jobs report failed reads.
+    /// </summary>
+    string? IEntryStore.Fault => null;
+
     StoreFeatures StoreFeatures.ISource.Features => _features;
 
     /// <param name="connection">A valid connection string.</param>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gossip.Actors;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 
@@ -12,8 +13,6 @@ namespace Gossip.Host.Server;
 /// <param name="secret">If it is not null, each request must have it as its token.</param>
 internal sealed class ViewerAccess(string? secret)
 {
-    public const string Refused = "node-required";
-
     private const string Topic = "/topics/{name}";
     private const string Delayed = Topic + "/delayed";
 
@@ -32,7 +31,7 @@ internal sealed class ViewerAccess(string? secret)
         "failing/retry-now", "failing/give-up", "pause", "resume",
     ];
 
-    public Task Guard(HttpContext context, RequestDelegate next)
+    public async Task Guard(HttpContext context, RequestDelegate next)
     {
         var request = context.Request;
         if (secret is not null && !CryptographicOperations.FixedTimeEquals(
@@ -46,7 +45,7 @@ internal sealed class ViewerAccess(string? secret)
         var route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText;
         if (route is not null && !Admits(request.Method, route))
         {
-            throw new ApiException(StatusCodes.Status409Conflict, Refused,
+            throw new ApiException(StatusCodes.Status409Conflict, "node-required",
                 $"{request.Method} {request.Path} needs a running node. A database shows only its "
                 + "topics, messages and consumer groups, and takes decisions about those groups. "
                 + "Use the HTTP API of an instance, with --api.");
@@ -57,7 +56,17 @@ internal sealed class ViewerAccess(string? secret)
             context.Response.Headers[ApiNames.WarningHeader] = FindRoutes.NoOutboxes;
         }
 
-        return next(context);
+        try
+        {
+            await next(context);
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.TopicUnknown
+            && request.RouteValues["name"] is string topic)
+        {
+            // A node would advise joining it.
+            throw new GossipException(
+                e.Code, $"The database has no topic '{topic}'. Memory topics are not stored.", e);
+        }
     }
 
     private static bool Admits(string method, string route) => HttpMethods.IsGet(method)
