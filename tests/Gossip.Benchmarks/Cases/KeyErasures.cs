@@ -14,6 +14,10 @@ internal sealed class KeyErasures : ICase
     private const int PerKey = 50;
     private const int Keys = 9;
 
+    /// <summary>Lets the JIT compiler finish before the smallest size, the base of the ratio.
+    /// </summary>
+    private const int StoryRounds = 11;
+
     public async Task RunAsync(Settings settings, Report report)
     {
         var most = Math.Max(10 * PerKey * PerEntry, settings.Count ?? 1_000_000);
@@ -66,7 +70,7 @@ internal sealed class KeyErasures : ICase
             var index = await TimeAsync(() => node.Erasing.Keys.Job.Run(default));
             List<double> stories = [], finds = [], erasures = [];
             var keys = Enumerable.Range(0, Keys).Select(i => $"c{i * customers / Keys}").ToList();
-            foreach (var key in keys)
+            foreach (var key in Enumerable.Repeat(keys, StoryRounds).SelectMany(all => all))
             {
                 stories.Add(await TimeAsync(async () => Check(
                     key,
