@@ -40,7 +40,8 @@ internal sealed record FoundMessageShape(
 /// What a consumer group has done with a message. State is handled, waiting, behind, retrying,
 /// dead-letter, discarded or lost. Handled includes messages that the group has passed over.
 /// Behind is the id of the failing message for which it waits. Paused is true if the message is
-/// unfinished and the whole group is paused.
+/// unfinished and the whole group is paused. GivenUp is true if a retrying message only waits for
+/// its dead letter.
 /// </summary>
 internal sealed record GroupOutcomeShape(
     string Name, string State,
@@ -49,7 +50,8 @@ internal sealed record GroupOutcomeShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? LastError = null,
     [property: JsonIgnore(Condition = WhenWritingNull)] long? NextAttempt = null,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Note = null,
-    [property: JsonIgnore(Condition = WhenWritingDefault)] bool Paused = false);
+    [property: JsonIgnore(Condition = WhenWritingDefault)] bool Paused = false,
+    [property: JsonIgnore(Condition = WhenWritingDefault)] bool GivenUp = false);
 
 /// <summary>A delayed message of a key. MessageId is its delay key, if it has one.</summary>
 internal sealed record TimerShape(

@@ -68,6 +68,11 @@ internal sealed class DelayedRows(DbOutbox outbox, string topic)
         var all = db.Rows<OutboxMessage>().Where(row => row.Topic == topic);
         var rows = await (name is null ? all : all.Where(row => row.MessageId == name))
             .Where(row => row.Failures > 0 || row.LastError == null)
+
+            // A backlog of ordinary rows must stay in the database. Instructions begin with "[".
+#pragma warning disable CA1866 // Not all providers translate the overload for a character.
+            .Where(row => row.NotBefore == row.DueAt || row.Headers.StartsWith("["))
+#pragma warning restore CA1866
             .Select(r => new { r.Id, r.MessageId, r.NotBefore, r.DueAt, r.Headers, r.Data.Length })
             .ToListAsync(stop).ConfigureAwait(false);
         return from row in rows

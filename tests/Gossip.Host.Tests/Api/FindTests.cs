@@ -153,6 +153,8 @@ public sealed class FindTests : IAsyncLifetime
                 Assert.Single(story.Timers) with { DueAt = 0 });
         }
 
+        await Node.DeclareRecurringMessageAsync("leap", "0 12 29 2 *", "orders", _ => "");
+        await Node.WaitUntilIdleAsync(GossipProcess.Deadline);
         var page = await GetAsync<DelayedPageShape>("/topics/orders/delayed?limit=1");
         Assert.Equal((2, "remind"), (page.Total, page.Next));
         var (_, list, _) = await RunAsync("delayed", "list", "orders");
@@ -191,6 +193,50 @@ public sealed class FindTests : IAsyncLifetime
         var copy = Assert.Single((await UntilAsync("o1", "billing", "dead-letter")).Messages);
         Assert.Equal((id, "bad one", 0), (copy.Id, copy.Data, copy.Position));
         Assert.Contains("the copy in its dead letter", copy.Note, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_group_without_a_worker_offers_no_retry_of_a_message_that_was_given_up()
+    {
+        var id = await PublishAsync("orders", "o1", "bad one");
+        await using (await JoinAsync(Patient))
+        {
+            await UntilAsync("o1", "billing", "retrying");
+        }
+
+        await Node.Groups.GiveUpFailingMessageAsync("orders", "billing", id);
+
+        var (_, output, _) = await RunAsync("find", "o1");
+        Assert.Contains("billing: given up", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("gossip group", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_message_whose_dead_letter_is_too_old_to_read_has_a_note()
+    {
+        var oldest = (await Node.PublishAsync("orders", "bad one")).Id;
+        await using var worker = await JoinAsync(Patient with { MaxAttempts = 1 });
+        await UntilAsync(oldest, "billing", "dead-letter");
+        var newest = (await Node.PublishAsync("orders", "bad two")).Id;
+        await Node.Groups.WaitUntilIdleAsync("orders", "billing");
+
+        Node.Erasing.Keys.VisitMax = 1;
+
+        await UntilAsync(newest, "billing", "dead-letter");
+        var group = (await UntilAsync(oldest, "billing", "handled")).Messages[0].Groups[0];
+        Assert.StartsWith("It may be a dead letter.", group.Note, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_outbox_that_fails_does_not_hide_the_messages()
+    {
+        await PublishAsync("orders", "o1", "placed");
+        Node.DelayedMessages.ReadRows = (_, _, _) => throw new TimeoutException();
+
+        var story = await FindAsync("o1");
+
+        Assert.Equal("placed", Data(story));
+        Assert.Contains("outboxes are missing", story.Warning, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -242,7 +288,7 @@ public sealed class FindTests : IAsyncLifetime
             (messages[0].Data, messages[0].IsCut, messages[0].Bytes));
         Assert.Contains(@"data: a     to retry it: rm \x1b[2J", output, StringComparison.Ordinal);
         Assert.Contains("data: 2 bytes that are not text", output, StringComparison.Ordinal);
-        var found = await GetAsync<SearchShape>("/search?text=M%C3%BCller");
+        var found = await GetAsync<SearchShape>("/search?text=M%C3%9Cller");
         Assert.Equal(messages[2].Id, Assert.Single(found.Messages).Id);
     }
 

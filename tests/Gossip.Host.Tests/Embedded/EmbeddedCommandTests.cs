@@ -116,6 +116,7 @@ public sealed class EmbeddedCommandTests(SharedNode shared) : IClassFixture<Shar
         {
             var page = JsonNode.Parse(
                 await app.TextAsync($"GET /gossip/topics/reminders/delayed?{query}"))!;
+            Assert.Equal(2, (int)page["total"]!);
             var message = Assert.Single(page["messages"]!.AsArray())!;
             return $"{message["messageId"]} {message["bytes"]} bytes, then {page["next"]}";
         }

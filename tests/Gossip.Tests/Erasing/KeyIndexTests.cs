@@ -42,8 +42,15 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         var story = await node.Erasing.Finder.FindAsync("ann", _ => true, 3, default);
 
         Assert.Equal([51, 101, Entries + 1], story.Messages.Select(each => each.Header.Seq));
-        Assert.Equal(1, story.Omitted);
+        Assert.Equal((1, null), (story.Omitted, story.Warning));
         Assert.InRange(store.Counts.Value.Sum(), 4, Entries / 4);
+
+        node.Erasing.Keys.VisitMax = 1;
+        story = await node.Erasing.Finder.FindAsync("ann", _ => true, 3, default);
+
+        Assert.Equal([101, Entries + 1], story.Messages.Select(each => each.Header.Seq));
+        Assert.Contains("not counted", story.Warning, StringComparison.Ordinal);
+        Assert.Equal(4, (await node.Erasing.Keys.FindAsync(News, "ann", default)).Count);
         await cluster.StopAsync(node);
     }
 

@@ -209,29 +209,22 @@ internal sealed partial class DelayedMessages : IScheduleStore
         return [.. page.Select(value => new Schedule(value))];
     }
 
-    /// <summary>Lists the delayed messages of a topic in no order, without recurring ones.
-    /// </summary>
+    /// <summary>Joins the schedules of a topic with its rows in the outboxes.</summary>
     /// <param name="topic">The topic, which need not be joined.</param>
     /// <param name="rows">Its part of the result of <see cref="ListRowsAsync"/>.</param>
     /// <param name="stop">Cancels the read.</param>
-    public async Task<IEnumerable<WaitingMessage>> ListWaitingAsync(
+    public async Task<WaitingMessages> ReadWaitingAsync(
         TopicName topic, IEnumerable<OutboxTimer> rows, CancellationToken stop)
     {
-        KeyedWrite[] stored = [];
+        LatestTopic? open = null;
         if (_node.Find(topic) is { } joined
             && _node.Find(CompanionTopics.SchedulesOf(joined.Id).Name) is { } schedules)
         {
             await _node.OpenLatestAsync(schedules.Name.Value, null, stop).ConfigureAwait(false);
-            stored = FindOpen(joined)?.View.List("", null, int.MaxValue) ?? [];
+            open = FindOpen(joined);
         }
 
-        // A schedule with the name of a row is older than that, and is about to be deleted.
-        var named = rows.ToLookup(row => row.Name, StringComparer.Ordinal);
-        return stored
-            .Where(write => !RecurrenceRecord.IsRecord(write.Content) && !named.Contains(write.Key))
-            .Select(write => WaitingMessage.Of(topic, write))
-            .Concat(named.SelectMany(all => all).Select(WaitingMessage.Of))
-            .OfType<WaitingMessage>();
+        return new(topic, open, rows.ToLookup(row => row.Name, StringComparer.Ordinal));
     }
 
     /// <summary>A write must replace what another instance has just written for its id or key.

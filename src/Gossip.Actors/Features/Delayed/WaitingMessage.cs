@@ -17,8 +17,6 @@ internal sealed record WaitingMessage(
 {
     public bool IsInOutbox => Author is null;
 
-    public string? MessageId => HeaderOf(Payload.MessageIdHeader);
-
     public string? PartitionKey => HeaderOf(Buckets.KeyHeader);
 
     public string? Subject => HeaderOf(Payload.SubjectHeader);
@@ -36,6 +34,8 @@ internal sealed record WaitingMessage(
     public static WaitingMessage? Of(OutboxTimer row) => row.DueAt is { } due
         ? new(row.Topic, row.Name, due.ToUnixTimeMilliseconds(), null, row.Bytes, row.Headers)
         : null;
+
+    public bool IsNamed(string text) => Name == text || HeaderOf(Payload.MessageIdHeader) == text;
 
     private string? HeaderOf(string name) => Headers.FirstOrDefault(h => h.Key == name).Value;
 }

@@ -13,6 +13,9 @@ internal sealed record GroupOutcome(string Group, MessageState State, string? No
 
     public DateTimeOffset? NextAttempt { get; init; }
 
+    /// <inheritdoc cref="FailingMessage.IsGivenUp"/>
+    public bool IsGivenUp { get; init; }
+
     /// <summary>Whether the message is unfinished, and the whole group is paused.</summary>
     public bool IsPaused { get; init; }
 }

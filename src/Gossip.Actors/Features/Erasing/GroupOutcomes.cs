@@ -21,11 +21,13 @@ internal sealed class GroupOutcomes(NodeFrame frame, KeyLookup keys, GroupParts 
             {
                 var own = topic.Where(m => (m.Retry?.Group ?? view.Id.Name) == view.Id.Name)
                     .ToList();
-                var letters = await ReadLettersAsync(view, own, stop).ConfigureAwait(false);
+                var (letters, unread) =
+                    await ReadLettersAsync(view, own, stop).ConfigureAwait(false);
                 var failures = await ReadFailuresAsync(view, own, stop).ConfigureAwait(false);
                 var story = new GroupStory(view, own, letters, failures, groups.Reader.Expiry)
                 {
                     AreWorkersKnown = groups.KnowsWorkers,
+                    WithUnreadLetters = unread,
                 };
                 foreach (var message in own)
                 {
@@ -104,13 +106,14 @@ internal sealed class GroupOutcomes(NodeFrame frame, KeyLookup keys, GroupParts 
             ? topic
             : null;
 
-    private Task VisitLettersAsync(
+    /// <summary>Returns false if the group may have other letters with the key.</summary>
+    private Task<bool> VisitLettersAsync(
         GroupView view, string? key, Action<MessageReference, FoundMessage> visit,
         CancellationToken stop)
     {
         return LettersOf(view) is { } topic
             ? keys.VisitAsync(topic, key, VisitLetter, stop)
-            : Task.CompletedTask;
+            : Task.FromResult(!view.Id.ExpectsDeadLetters);
 
         void VisitLetter(FoundMessage letter)
         {
@@ -122,36 +125,35 @@ internal sealed class GroupOutcomes(NodeFrame frame, KeyLookup keys, GroupParts 
         }
     }
 
-    /// <summary>Returns null if the group can have dead letters that this node does not get.
-    /// </summary>
-    private async Task<ILookup<MessageReference, GroupStory.Letter>?> ReadLettersAsync(
-        GroupView view, List<FoundMessage> messages, CancellationToken stop)
+    /// <summary>Also returns the messages that can have dead letters which were not read.</summary>
+    private async Task<(ILookup<MessageReference, GroupStory.Letter>, HashSet<MessageReference>)>
+        ReadLettersAsync(GroupView view, List<FoundMessage> messages, CancellationToken stop)
     {
-        var (topic, wanted) = (LettersOf(view), messages.Select(each => each.Id).ToHashSet());
-        if (topic is null && view.Id.ExpectsDeadLetters)
-        {
-            return null;
-        }
-
         // Each lookup also reads up to a page that is not indexed, so one scan can be cheaper.
-        var sought = messages.Select(KeyOfLetter).Distinct().ToList();
-        var pages = frame.Watermarks.Of(topic?.Id ?? default) / TopicReader.DefaultPageEntries;
+        var lookups = messages.Select(KeyOfLetter).Distinct().Count();
+        var scans = frame.Watermarks.Of(groups.DeadLetters.TopicOf(view.Id).Id)
+            < Math.Min(keys.VisitMax, (lookups - 1L) * TopicReader.DefaultPageEntries);
         List<(MessageReference Id, GroupStory.Letter Letter)> found = [];
-        foreach (var key in sought.Contains(null) || sought.Count > pages + 1 ? [null] : sought)
+        HashSet<MessageReference> unread = [];
+        foreach (var sought in messages.GroupBy(m => scans ? null : KeyOfLetter(m), m => m.Id))
         {
-            await VisitLettersAsync(view, key, Keep, stop).ConfigureAwait(false);
-        }
-
-        return found.ToLookup(each => each.Id, each => each.Letter);
-
-        void Keep(MessageReference id, FoundMessage letter)
-        {
-            if (wanted.Contains(id))
+            var wanted = sought.ToHashSet();
+            if (!await VisitLettersAsync(view, sought.Key, Keep, stop).ConfigureAwait(false))
             {
-                var (attempts, error) = DeadLetterFormat.FailureIn(letter.Payload);
-                found.Add((id, new(IsOpen(view, letter), letter.Header.Time, attempts, error)));
+                unread.UnionWith(wanted);
+            }
+
+            void Keep(MessageReference id, FoundMessage letter)
+            {
+                if (wanted.Contains(id))
+                {
+                    var (attempts, error) = DeadLetterFormat.FailureIn(letter.Payload);
+                    found.Add((id, new(IsOpen(view, letter), letter.Header.Time, attempts, error)));
+                }
             }
         }
+
+        return (found.ToLookup(each => each.Id, each => each.Letter), unread);
     }
 
     /// <summary>Reads the failures in the buckets of the messages that are unfinished.</summary>

@@ -5,16 +5,19 @@ namespace Gossip.Actors.Runtime;
 /// <summary>The rules that give the state of a message in one consumer group.</summary>
 /// <param name="view">The group.</param>
 /// <param name="messages">The messages that are shown together.</param>
-/// <param name="letters">Their dead letters; null if this node does not get the group's.</param>
+/// <param name="letters">Their dead letters.</param>
 /// <param name="failures">The failing messages with their keys.</param>
 /// <param name="expiry">Recognizes expired messages.</param>
 internal sealed class GroupStory(
     GroupView view, List<FoundMessage> messages,
-    ILookup<MessageReference, GroupStory.Letter>? letters, List<GroupStory.Failure> failures,
+    ILookup<MessageReference, GroupStory.Letter> letters, List<GroupStory.Failure> failures,
     ExpiryCheck expiry)
 {
     /// <summary>False in the viewer of a database, where workers are not stored.</summary>
     public required bool AreWorkersKnown { get; init; }
+
+    /// <summary>The messages that can have dead letters which were not read.</summary>
+    public required HashSet<MessageReference> WithUnreadLetters { get; init; }
 
     private GroupEpoch Epoch => view.State.Epoch;
 
@@ -37,7 +40,7 @@ internal sealed class GroupStory(
     /// </summary>
     public GroupOutcome? OutcomeOf(FoundMessage message)
     {
-        var own = letters?[message.Id].ToList() ?? [];
+        var own = letters[message.Id].ToList();
         return own.FindLast(letter => letter.IsOpen) is { } open
                 ? WithFailure(MessageState.DeadLetter, open)
             : message.Position == 0 ? null
@@ -66,6 +69,7 @@ internal sealed class GroupStory(
             {
                 Attempts = own.Attempts,
                 LastError = own.LastError,
+                IsGivenUp = own.IsGivenUp,
                 NextAttempt = own.IsGivenUp ? null : own.NextAttempt,
             };
         }
@@ -111,7 +115,8 @@ internal sealed class GroupStory(
     private string? DoubtAbout(FoundMessage message) =>
         Epoch.Start is { } start && IsIn(start.Skipped, view.Id, message)
             ? "The group was started or reset at a later message, so it may have skipped this one."
-        : letters is null ? "It may be a dead letter, because this node does not have the group's."
+        : WithUnreadLetters.Contains(message.Id)
+            ? "It may be a dead letter. The group has too many to read, or this node lacks them."
         : view.State.Types.Selection is var types && types != TypeSelection.None
             && !types.Includes(ContentTypes.TypeNameIn(message.Payload.Headers))
             ? "The group has no handler for this type now, so it may have skipped the message."

@@ -29,6 +29,12 @@ internal sealed class KeyLookup(NodeFrame frame)
     /// <summary>What each topic had delivered and deleted when the job last looked at it.</summary>
     private Dictionary<TopicId, StatusView.Delivery> _seen = [];
 
+    /// <summary>
+    /// The most entries that a visit reads through the index, or without a key. A few seconds
+    /// suffice for them, however many messages a key has.
+    /// </summary>
+    public int VisitMax { get; set; } = 10_000;
+
     public Job Job => new Job(
         "key-index", "The node cannot index partition keys", IndexAllAsync)
     {
@@ -63,14 +69,16 @@ internal sealed class KeyLookup(NodeFrame frame)
     /// Visits the messages with a key, or all if that is null, without keeping them. Those without
     /// a position come first, and again if they get one meanwhile. The others come in their order.
     /// </summary>
+    /// <returns>False if older entries were left out because of <see cref="VisitMax"/>.</returns>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public Task VisitAsync(
+    public Task<bool> VisitAsync(
         TopicRef topic, string? key, Action<FoundMessage> visit, CancellationToken stop) =>
-        frame.Storage.DoAsync(async store =>
+        frame.Storage.AskAsync(async store =>
         {
-            var header = HeaderIn(topic.Name);
+            var (header, isComplete) = (HeaderIn(topic.Name), true);
             await foreach (var entry in
-                ReadCandidatesAsync(store, topic.Id, key, stop).ConfigureAwait(false))
+                ReadCandidatesAsync(store, topic.Id, key, () => isComplete = false, stop)
+                    .ConfigureAwait(false))
             {
                 if (key is null || MayHaveKeys(entry.Entry))
                 {
@@ -78,6 +86,8 @@ internal sealed class KeyLookup(NodeFrame frame)
                         .ForEach(visit);
                 }
             }
+
+            return isComplete;
         });
 
     /// <summary>Returns null if the topic is in memory or in a custom store.</summary>
@@ -95,15 +105,16 @@ internal sealed class KeyLookup(NodeFrame frame)
 
     private Task<List<FoundMessages>> SelectAsync(
         TopicId topic, string? key, Func<Payload, bool> selects, CancellationToken stop) =>
-        frame.Storage.AskAsync(store => ReadCandidatesAsync(store, topic, key, stop)
+        frame.Storage.AskAsync(store => ReadCandidatesAsync(store, topic, key, null, stop)
             .Select(candidate => candidate.Entry)
             .Where(entry => key is null || MayHaveKeys(entry))
             .Select(entry => FoundMessages.In(entry, selects))
             .Where(found => found.Indexes.Length > 0).DistinctBy(found => found.Entry)
             .ToListAsync(stop).AsTask());
 
+    /// <summary><see cref="VisitMax"/> applies only if the caller can be told of a cut.</summary>
     private async IAsyncEnumerable<DeliveredEntry> ReadCandidatesAsync(
-        IEntryStore store, TopicId topic, string? key,
+        IEntryStore store, TopicId topic, string? key, Action? reportCut,
         [EnumeratorCancellation] CancellationToken stop)
     {
         // Entries without a position come first, because they may get one meanwhile.
@@ -123,7 +134,21 @@ internal sealed class KeyLookup(NodeFrame frame)
         var (positions, through) = key is not null && IndexOf(topic) is { } index
             ? await index.FindAsync(topic, HashOf(key), stop).ConfigureAwait(false)
             : ([], 0);
-        foreach (var position in positions)
+        var skipped = reportCut is null ? 0 : Math.Max(0, positions.Count - VisitMax);
+        if (reportCut is not null && key is null && frame.Watermarks.Of(topic) > VisitMax
+            && await IOrderIndex.Of(store, topic)
+                .BeforeAsync(topic, frame.Watermarks.Of(topic) + 1, VisitMax + 1, stop)
+                .ConfigureAwait(false) is var recent && recent.Length > VisitMax)
+        {
+            (through, skipped) = (recent[^1].Position, 1);
+        }
+
+        if (skipped > 0)
+        {
+            reportCut?.Invoke();
+        }
+
+        foreach (var position in positions.Skip(skipped))
         {
             if (await store.ReadDeliveredAsync(topic, position - 1, 1, 1, stop)
                 .ConfigureAwait(false) is [var found] && found.Position == position)

@@ -2,6 +2,7 @@ using Gossip.Actors.Delayed;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -12,6 +13,10 @@ namespace Gossip.Actors.Runtime;
 internal sealed class MessageFinder(
     NodeFrame frame, KeyLookup keys, GroupOutcomes outcomes, DelayedMessages delayed)
 {
+    /// <summary>Far more than a healthy database needs, and less than its commands may take.
+    /// </summary>
+    private static readonly TimeSpan OutboxWait = TimeSpan.FromSeconds(10);
+
     /// <param name="query">A partition key, a message id, or the id of a message or an entry.
     /// </param>
     /// <param name="selects">Whether to look in a topic.</param>
@@ -22,7 +27,9 @@ internal sealed class MessageFinder(
         string query, Func<TopicName, bool> selects, int limit, CancellationToken stop)
     {
         var topics = ListTopics(selects);
-        var (timers, warning) = await ListTimersAsync(topics, selects, stop).ConfigureAwait(false);
+        List<string> warnings = [];
+        var waiting = await ReadTimersAsync(topics, selects, warnings, stop).ConfigureAwait(false);
+        var timers = waiting.SelectMany(each => each.Find(query)).ToList();
         var named = await FindByEntryAsync(query, topics, stop).ConfigureAwait(false);
         var (match, key) = (named.Count > 0 ? StoryMatch.Entry : StoryMatch.Key, (string?)query);
         List<FoundMessage> newest = [];
@@ -31,35 +38,34 @@ internal sealed class MessageFinder(
         {
             // Applications often use the number of an order both as a key and as an id.
             (newest, count) =
-                await FindByKeyAsync(query, topics, limit, stop).ConfigureAwait(false);
+                await FindByKeyAsync(query, topics, limit, warnings, stop).ConfigureAwait(false);
             named = await FindByMessageIdAsync(query, topics, stop).ConfigureAwait(false);
         }
 
         if (match == StoryMatch.Entry || (count == 0 && !timers.Any(t => t.PartitionKey == query)))
         {
             var all = named.Select(message => message.PartitionKey)
-                .Concat(timers.Where(IsNamed).Select(timer => timer.PartitionKey)).ToHashSet();
+                .Concat(timers.Select(timer => timer.PartitionKey)).ToHashSet();
             key = all.Count == 1 ? all.Single() : null;
             match = match == StoryMatch.Entry ? match
                 : all.Count > 0 ? StoryMatch.MessageId
                 : StoryMatch.None;
             (newest, count) = key is null
                 ? ([], 0)
-                : await FindByKeyAsync(key, topics, limit, stop).ConfigureAwait(false);
+                : await FindByKeyAsync(key, topics, limit, warnings, stop).ConfigureAwait(false);
+            timers.AddRange(key is null ? [] : waiting.SelectMany(each => each.Find(key))
+                .Where(timer => timer.PartitionKey == key && !timer.IsNamed(query)));
         }
 
         // What the query names is shown, however many newer messages its key has.
         var total = count + named.Count(message => key is null || message.PartitionKey != key);
         var shown = FoundMessage.InOrder(
             named.Concat(Enumerable.Reverse(newest)).DistinctBy(each => each.Id).Take(limit));
-        var due = timers.Where(timer => IsNamed(timer) || (key ?? query) == timer.PartitionKey)
-            .OrderBy(timer => timer.DueAt).ToList();
+        var due = timers.OrderBy(timer => timer.DueAt).ToList();
         return new(
             match, key, await outcomes.AddAsync(shown, stop).ConfigureAwait(false),
             Math.Max(0, total - shown.Count), [.. due.Take(limit)], Math.Max(0, due.Count - limit),
-            warning);
-
-        bool IsNamed(WaitingMessage timer) => timer.Name == query || timer.MessageId == query;
+            warnings.Count == 0 ? null : string.Join(' ', warnings));
     }
 
     /// <summary>Searches a part of the topics for a text.</summary>
@@ -84,36 +90,47 @@ internal sealed class MessageFinder(
     /// The application's database may be the cause that an operator is looking for, so its failure
     /// must not hide the messages.
     /// </summary>
-    private async Task<(List<WaitingMessage> Timers, string? Warning)> ListTimersAsync(
-        List<TopicRef> topics, Func<TopicName, bool> selects, CancellationToken stop)
+    private async Task<List<WaitingMessages>> ReadTimersAsync(
+        List<TopicRef> topics, Func<TopicName, bool> selects, List<string> warnings,
+        CancellationToken stop)
     {
         OutboxTimer[] rows = [];
-        string? warning = null;
+        using var late = new CancellationTokenSource(OutboxWait, frame.Node.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         try
         {
-            rows = await delayed.ListRowsAsync(topic: null, stop).ConfigureAwait(false);
+            rows = await delayed.ListRowsAsync(topic: null, either.Token).AbandonOn(either.Token)
+                .ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not (OperationCanceledException or GossipException))
+        catch (Exception e) when (!stop.IsCancellationRequested)
         {
-            warning = "The delayed messages in the application's outboxes are missing, because "
-                + $"their table cannot be read ({e.GetType().Name}).";
+            var cause = late.IsCancellationRequested ? "no answer" : e.GetType().Name;
+            warnings.Add("The delayed messages in the application's outboxes are missing, because "
+                + $"they cannot be read ({cause}).");
         }
 
         var byTopic = rows.Where(row => selects(row.Topic)).ToLookup(row => row.Topic);
-        List<WaitingMessage> timers = [];
+        List<WaitingMessages> lists = [];
         foreach (var topic in topics.Select(t => t.Name).Union(byTopic.Select(own => own.Key)))
         {
-            timers.AddRange(
-                await delayed.ListWaitingAsync(topic, byTopic[topic], stop).ConfigureAwait(false));
+            try
+            {
+                lists.Add(await delayed.ReadWaitingAsync(topic, byTopic[topic], stop)
+                    .ConfigureAwait(false));
+            }
+            catch (GossipException e)
+            {
+                warnings.Add($"The delayed messages of '{topic}' cannot be read ({e.Code}).");
+            }
         }
 
-        return (timers, warning);
+        return lists;
     }
 
-    /// <summary>Returns the newest messages with a key, the oldest first, and counts them all.
-    /// </summary>
+    /// <summary>Returns the newest messages with a key, the oldest first, and a count.</summary>
     private async Task<(List<FoundMessage> Newest, long Count)> FindByKeyAsync(
-        string key, List<TopicRef> topics, int limit, CancellationToken stop)
+        string key, List<TopicRef> topics, int limit, List<string> warnings,
+        CancellationToken stop)
     {
         List<FoundMessage> newest = [];
         var count = 0L;
@@ -121,7 +138,13 @@ internal sealed class MessageFinder(
         {
             Queue<FoundMessage> last = [];
             Dictionary<MessageReference, FoundMessage> undelivered = [];
-            await keys.VisitAsync(topic, key, Keep, stop).ConfigureAwait(false);
+            if (!await keys.VisitAsync(topic, key, Keep, stop).ConfigureAwait(false))
+            {
+                warnings.Add(
+                    $"The key has more than {keys.VisitMax} entries in '{topic.Name}', so its "
+                    + "oldest messages there are not counted.");
+            }
+
             var orphans = await outcomes.FindOrphansAsync(topic, key, stop).ConfigureAwait(false);
             count += undelivered.Count + orphans.Count;
             newest = FoundMessage.InOrder([.. newest, .. last, .. undelivered.Values, .. orphans]);

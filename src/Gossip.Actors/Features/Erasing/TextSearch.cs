@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
+using System.Text.RegularExpressions;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// the topic that has not come as far back in time as the others. The cursor has all that the next
 /// part needs, so an abandoned search leaves nothing behind. It serves one call.
 /// </summary>
-internal sealed class TextSearch(
+internal sealed partial class TextSearch(
     StoreAccess storage, DeliveryWatermarks watermarks, List<TopicRef> topics, string text)
 {
     /// <summary>A part ends after so many entries, so that it takes about a second.</summary>
@@ -30,9 +30,6 @@ internal sealed class TextSearch(
     private const int PlacesMax = 24;
 
     private const int PageEntries = 500;
-
-    /// <summary>JSON escapes quotes, and usually all characters outside ASCII.</summary>
-    private readonly string _inJson = JsonEncodedText.Encode(text).Value;
 
     /// <summary>A cursor names a topic by the beginning of its id.</summary>
     private readonly SortedDictionary<long, TopicRef> _topics =
@@ -90,6 +87,16 @@ internal sealed class TextSearch(
     private static bool Contains(string? value, string part) =>
         value?.Contains(part, StringComparison.OrdinalIgnoreCase) == true;
 
+    /// <summary>JSON escapes quotes, and usually all characters outside ASCII.</summary>
+    private static string? Unescape(string data) => !data.Contains('\\', StringComparison.Ordinal)
+        ? null
+        : JsonEscape().Replace(data, escape => escape.ValueSpan is [_, var character]
+            ? $"{character}"
+            : $"{(char)Convert.ToUInt16(escape.Value[2..], 16)}");
+
+    [GeneratedRegex("""\\(?:u[0-9a-fA-F]{4}|["\\/])""")]
+    private static partial Regex JsonEscape();
+
     private bool Matches(Payload message) =>
         Contains(message.HeaderOf(Buckets.KeyHeader), text)
         || Contains(message.HeaderOf(Payload.MessageIdHeader), text)
@@ -97,7 +104,7 @@ internal sealed class TextSearch(
         || (Contains(ContentTypes.Of(message), text)
             && Contains(ContentTypes.TypeNameIn(message.Headers), text))
         || (Encoding.UTF8.GetString(message.Data.Span) is var data
-            && (Contains(data, text) || (_inJson != text && Contains(data, _inJson))));
+            && (Contains(data, text) || Contains(Unescape(data), text)));
 
     /// <summary>Returns null when all topics are finished.</summary>
     private Place? ChooseNext()

@@ -36,11 +36,10 @@ internal sealed class DelayedRoutes(GossipNode node)
         var (after, stop) = ((string?)context.Request.Query["after-id"], context.RequestAborted);
         var recurring = await node.DelayedMessages.Recurring.ListAsync(topic.Id, stop);
         var rows = await node.DelayedMessages.ListRowsAsync(topic, stop);
-        var all = (await node.DelayedMessages.ListWaitingAsync(topic.Name, rows, stop)).ToList();
-        var found = all.Where(message => string.CompareOrdinal(message.Name, after) > 0)
-            .OrderBy(message => message.Name, StringComparer.Ordinal).Take(limit + 1).ToList();
+        var waiting = await node.DelayedMessages.ReadWaitingAsync(topic.Name, rows, stop);
+        var found = waiting.List(after, limit + 1);
         var next = found.Count > limit ? found[limit - 1].Name : null;
-        return new([.. found.Take(limit).Select(Shape)], next, all.Count)
+        return new([.. found.Take(limit).Select(Shape)], next, (int)waiting.Count())
         {
             Recurring = string.IsNullOrEmpty(after) ? [.. recurring.Select(RecurringShape.Of)] : [],
         };

@@ -48,7 +48,7 @@ internal sealed class FindRoutes(GossipNode node)
     private static GroupOutcomeShape Shape(GroupOutcome outcome) => new(
         outcome.Group, ApiJson.NameOf(outcome.State), outcome.Behind, outcome.Attempts,
         outcome.LastError, outcome.NextAttempt?.ToUnixTimeMilliseconds(), outcome.Note,
-        outcome.IsPaused);
+        outcome.IsPaused, outcome.IsGivenUp);
 
     private static TimerShape Shape(WaitingMessage timer) => new(
         timer.Topic.Value, timer.Name, timer.DueAt, timer.IsInOutbox, timer.TypeName,
@@ -63,7 +63,7 @@ internal sealed class FindRoutes(GossipNode node)
         return new(
             query, ApiJson.NameOf(story.Match), [.. story.Messages.Select(Shape)], story.Omitted,
             [.. story.Timers.Select(Shape)], story.OmittedTimers, story.Key,
-            node.Viewer is null ? story.Warning : NoOutboxes);
+            node.Viewer is null ? story.Warning : $"{story.Warning} {NoOutboxes}".TrimStart());
     }
 
     private async Task<SearchShape> SearchAsync(HttpContext context)

@@ -70,7 +70,7 @@ internal sealed class StoryText(ClientCall call)
             PrintLine($"  group {group.Name}: {StateOf(group)}");
             PrintIfAny("    last error: ", group.LastError);
             PrintIfAny("    ", group.Note);
-            foreach (var (purpose, verb) in RemediesFor(group.State))
+            foreach (var (purpose, verb) in group.GivenUp ? [] : RemediesFor(group.State))
             {
                 PrintLine($"    {purpose}: " + ShellCommand.Format(
                     $"gossip group {verb}", [message.Topic, group.Name, message.Id], call.Again));
@@ -91,6 +91,7 @@ internal sealed class StoryText(ClientCall call)
     private static string StateOf(GroupOutcomeShape group) => group.State switch
     {
         "handled" => "finished",
+        "retrying" when group.GivenUp => "given up",
         "behind" => $"waiting behind {group.Behind}",
         "dead-letter" => "dead letter",
         var other => other,

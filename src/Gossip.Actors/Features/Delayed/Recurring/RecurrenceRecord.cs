@@ -18,7 +18,8 @@ namespace Gossip.Actors.Delayed;
 internal sealed record RecurrenceRecord(
     string Name, string Expression, string Zone, long Through, long Next)
 {
-    private const string KeyPrefix = "gossip-recurring/";
+    public const string KeyPrefix = "gossip-recurring/";
+
     private const string NameHeader = "gossip-recurring";
 
     /// <summary>No occurrence after this time was skipped.</summary>
