@@ -98,7 +98,8 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
 
         await cities.PublishAsync("oslo", "orders", "poison");
         await SaysAsync(page, "Topic actor taster is parked.");
-        await ClickAsync(page, "Skip the entry");
+        await ClickAsync(page, "Skip the entry…");
+        await ClickAsync(page, "Skip");
         await SaysAsync(page, "All 5 nodes are in sync.");
 
         await cities.PictureAsync(page);

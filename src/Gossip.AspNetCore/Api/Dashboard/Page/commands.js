@@ -47,7 +47,14 @@ const commands = {
     await resume(actor);
     return `${actor.name} is retrying.`;
   }],
-  skip: ['Skip the entry', async (actor) => {
+  skip: ['Skip the entry…', async (actor, name, model) => {
+    if (!await ask({
+      title: `Skip position ${actor.parkedAt} for ${actor.name}?`,
+      effect: `It then never handles what failed in that entry of ${model.topicName(actor.topic)}.`,
+      button: 'Skip',
+    })) return '';
+    if (model.values.get(`actors/${actor.topic}/${actor.name}`)?.parkedAt !== actor.parkedAt)
+      return `${actor.name} is no longer parked at that position. Nothing was skipped.`;
     await resume(actor, '?skip=true');
     return `${actor.name} continues past the failure at position ${actor.parkedAt}.`;
   }],

@@ -1,7 +1,7 @@
 // What the page says when it shows a shared database instead of a node.
 import { $ } from './dom.js';
 import { table } from './upcoming.js';
-import { count, plural } from './words.js';
+import { plural } from './words.js';
 
 export const nameOf = ({ name, network }) =>
   (network === 'default' ? name : `${name} (network ${network})`);
@@ -20,12 +20,15 @@ export const notes = ({ database, node }) => [
   }),
 ];
 
+/** A vacant seat stays for a while after a deployment, and is no instance that is down. */
 export function summary({ seats }) {
   const running = seats.filter(({ state }) => state === 'running').length;
+  const others = seats.filter(({ state }) => state !== 'running' && state !== 'vacant').length;
   return {
-    state: running ? 'well' : 'away',
-    title: `${count(running)} of ${plural(seats.length, 'instance')} ${
-      running === 1 ? 'is' : 'are'} running.`,
-    detail: 'Their own problems are not stored in the database.',
+    state: others ? 'recovering' : running ? 'well' : 'away',
+    title: running ? `${plural(running, 'instance is', 'instances are')} running.`
+      : 'No instance is known to be running.',
+    detail: (others ? `${plural(others, 'instance is', 'instances are')} silent or frozen. ` : '')
+      + 'The database does not store the problems of instances.',
   };
 }

@@ -8,6 +8,9 @@ import { dateTime, plural, relative } from './words.js';
 
 const PAGE = 20;
 
+const caveatOf = ({ database }) =>
+  (database ? 'Delayed messages in an application’s outbox are not listed.' : '');
+
 export class Delayed {
   constructor(root, redraw, change) {
     Object.assign(this, { root, query: new Query(redraw) });
@@ -28,9 +31,10 @@ export class Delayed {
     const { messages = [], next, total } = answer ?? {};
     showTimers($('table', this.root), messages, model);
     this.pager.show(name, next);
-    say($('.status', this.root), failure?.message ?? (!answer ? 'Loading…'
-      : total === 0 ? 'No delayed message of this topic is stored here.'
-      : `${plural(total, 'delayed message')}, in the order of their ids.`));
+    const amount = total === 0 ? 'No delayed message of this topic was found.'
+      : `${plural(total, 'delayed message')}, in the order of their ids.`;
+    say($('.status', this.root),
+      failure?.message ?? (answer ? `${amount} ${caveatOf(model)}`.trim() : 'Loading…'));
   }
 }
 

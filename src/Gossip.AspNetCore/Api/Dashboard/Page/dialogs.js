@@ -18,9 +18,18 @@ export class AddressedDialog {
     const part = address[this.name];
     const isNew = part !== this.shown;
     this.shown = part;
-    if (isNew) this.root.close();
-    if (isNew && part) this.root.showModal();
+    if (isNew) {
+      this.root.close();
+      for (const button of this.root.querySelectorAll('[aria-busy]')) button.ariaBusy = null;
+      if (part) this.root.showModal();
+    }
     return { part, isNew };
+  }
+
+  /** Returns a function that shows an outcome, unless the dialog has another subject by then. */
+  reporter() {
+    const { shown } = this;
+    return (text) => shown === this.shown && say($('.status', this.root), text);
   }
 }
 

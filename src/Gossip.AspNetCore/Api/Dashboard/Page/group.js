@@ -135,7 +135,7 @@ export class GroupDialog {
   }
 
   async #run(event, action) {
-    await run(event, action, (text) => say(status, text));
+    await run(event, action, this.dialog.reporter());
     this.query.refresh();
     this.draw(this.model);
   }

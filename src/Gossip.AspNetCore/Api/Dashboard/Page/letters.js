@@ -12,9 +12,10 @@ const root = $('#letters');
 const status = $('.status', root);
 
 const outcomes = {
-  retry: ({ sentBack, unavailable, hasMore }) => [
+  retry: ({ sentBack, unavailable, hasMore }, model) => [
     `Sent ${plural(sentBack, 'message')} back to the group.`,
-    unavailable && `This node does not have ${plural(unavailable, 'message')}.`,
+    unavailable && `${plural(unavailable, 'dead letter')} could not be retried here.`,
+    unavailable && model.database && 'A running node may be able to do it.',
     hasMore && 'There are more. Retry again when the group has handled these.',
   ].filter(Boolean).join(' '),
   discard: ({ discarded }) => `Discarded ${plural(discarded, 'dead letter')}.`,
@@ -94,8 +95,8 @@ export class LettersDialog {
     await run(event, async () => {
       const asks = action === 'discard' || !id;
       if (asks && !await ask({ title, button, effect: effects[action] })) return '';
-      return outcomes[action](await post(`${path}/${action}${query}`));
-    }, (text) => say(status, text));
+      return outcomes[action](await post(`${path}/${action}${query}`), this.model);
+    }, this.dialog.reporter());
     this.query.refresh();
     this.draw(this.model);
   }

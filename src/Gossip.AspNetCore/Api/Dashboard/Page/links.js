@@ -32,8 +32,8 @@ const isCut = (text) => text.length >= 1000 && text.endsWith('…');
 
 export const keyLink = (key) => (!key ? null : isCut(key) ? key : link(toFind(key), key));
 
-export const idLink = (id) =>
-  link(toFind(id), id.replace(/^([0-9a-f]{12})[0-9a-f]{52}(:\d+)?$/, '$1…$2'));
+export const shortId = (id) => id.replace(/^([0-9a-f]{12})[0-9a-f]{52}(:\d+)?$/, '$1…$2');
+export const idLink = (id) => link(toFind(id), shortId(id));
 
 /** Shows texts and links in a row. A link is [changes, text]. Unchanged links keep their focus. */
 export function sayWithLinks(node, parts) {

@@ -5,12 +5,13 @@ import { showTimers } from './delayed.js';
 import { $, el, keyed, say } from './dom.js';
 import { get } from './feed.js';
 import {
-  between, idLink, keyLink, sayWithLinks, toBrowse, toFind, toGroup, toLetters, toMessage, toSearch,
+  between, idLink, keyLink, sayWithLinks, shortId, toBrowse, toFind, toGroup, toLetters, toMessage,
+  toSearch,
 } from './links.js';
 import { mark, remark } from './mark.js';
 import { Query } from './query.js';
 import { TextScan } from './scan.js';
-import { attemptsOf, bytes, count, dateTime, plural } from './words.js';
+import { attemptsOf, bytes, dateTime, plural } from './words.js';
 
 /** A row shows so many characters, and opens the rest. */
 const TEXT_LENGTH = 400;
@@ -24,10 +25,6 @@ const STATES = {
   'dead-letter': ['needs', 'dead letter'],
   discarded: ['away', 'discarded'],
   lost: ['needs', 'lost'],
-};
-
-const MATCHES = {
-  key: 'with this partition key', 'message-id': 'with this id', entry: 'in this entry',
 };
 
 export class Story {
@@ -66,8 +63,12 @@ export class Story {
     $('.cancel', root).hidden = Boolean(find) || scan.isOver;
     say($('.cancel', root), scan.isRunning ? 'Cancel' : 'Continue');
     Object.assign($('progress', root), { hidden: Boolean(find) || scan.isOver, value: scan.share });
-    keyed($('ol', root), messages, (message) => `${message.topic} ${message.id}`,
-      (message) => rowOf(message, model), (li, message) => showGroups(li, message, model));
+    keyed($('ol', root), messages,
+      (message) => `${message.topic} ${message.id} ${message.position} ${message.note}`,
+      (message) => rowOf(message, model), (li, message) => {
+        li.classList.toggle('named', messages.length > 1 && isNamed(message, find));
+        showGroups(li, message, model);
+      });
     $('h3', root).hidden = !timers.length;
     showTimers($('table', root), timers, model);
   }
@@ -81,14 +82,20 @@ export class Story {
   }
 }
 
-const summaryOf = ({ matchedBy, messages, omitted, timers, omittedTimers, warning }) => [
-  messages.length
-    ? `Found ${plural(messages.length + omitted, 'message')} ${MATCHES[matchedBy] ?? ''}.`
-    : `No ${timers.length ? 'published ' : ''}message with this partition key or id was found.`,
-  omitted && `Only ${count(messages.length)} are shown.`,
-  omittedTimers && `The list leaves out ${plural(omittedTimers, 'later delayed message')}.`,
-  warning,
-].filter(Boolean).join(' ');
+/** An id leads to all messages with the same key, so the one that it names is marked. */
+const isNamed = ({ id, messageId }, query) => Boolean(query)
+  && [id, id.split(':')[0], messageId].includes(query.trim());
+
+function summaryOf({ matchedBy, key, messages, omitted, timers, omittedTimers, warning }) {
+  const how = matchedBy !== 'key' && key ? ` through this id and its partition key, “${key}”` : '';
+  return [
+    messages.length ? `Found ${plural(messages.length + omitted, 'message')}${how}.`
+      : `No ${timers.length ? 'published ' : ''}message with this partition key or id was found.`,
+    omitted && `The list leaves out ${plural(omitted, 'older message')}.`,
+    omittedTimers && `The list leaves out ${plural(omittedTimers, 'later delayed message')}.`,
+    warning,
+  ].filter(Boolean).join(' ');
+}
 
 function rowOf(message, model) {
   const { topic, id, position, time, author, type, partitionKey, messageId, subject } = message;
@@ -121,7 +128,7 @@ function showGroups(row, { topic, groups }, model) {
       sayWithLinks(li.children[1], [
         [toGroup({ topic, name }), name], ': ',
         state === 'dead-letter' ? [toLetters({ topic, name }), words] : words,
-        ...state === 'behind' ? [' ', behind ? [toFind(behind), 'this message'] : 'another'] : [],
+        ...state === 'behind' ? [' ', behind ? [toFind(behind), shortId(behind)] : 'another'] : [],
         tries.attempts && `, ${attemptsOf(tries, model.now)}`,
       ]);
       say(li.lastChild, [lastError, note].filter(Boolean).join('\n'));
