@@ -146,7 +146,9 @@ function refused({ error, message }) {
   headline({
     state: 'away',
     title: asks ?? denial ?? 'This token cannot view the dashboard.',
-    detail: asks ? 'The operator can create one with: gossip token create --scope view' : message,
+    // The viewer of a database has no token file, and says where its token is.
+    detail: asks && !message?.includes('gossip dashboard')
+      ? 'The operator can create one with: gossip token create --scope view' : message,
   });
 }
 

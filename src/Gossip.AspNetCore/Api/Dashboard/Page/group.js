@@ -77,6 +77,7 @@ export class GroupDialog {
 
   #update(li, message, isGone) {
     const { lastError, failingSince, givenUp } = message;
+    if (givenUp) for (const button of li.querySelectorAll('button')) button.ariaDisabled = 'true';
     say($('strong', li), lastError ?? 'Its error is not known here.');
     say($('small', li), isGone ? 'It is no longer listed as failing.' : [
       attemptsOf(givenUp ? { attempts: message.attempts } : message, this.model.now),

@@ -27,6 +27,8 @@ const STATES = {
   lost: ['needs', 'lost'],
 };
 
+const GIVEN_UP = ['needs', 'given up, and about to become a dead letter'];
+
 export class Story {
   query = new Query(() => this.draw(this.model));
   scan = new TextScan(() => this.draw(this.model));
@@ -122,14 +124,15 @@ function rowOf(message, model) {
 function showGroups(row, { topic, groups }, model) {
   keyed(row.lastChild, groups, ({ name }) => name,
     () => el('li', {}, mark('well'), el('span'), el('small')),
-    (li, { name, state, behind, lastError, note, ...tries }) => {
-      const [level, words] = STATES[state] ?? ['away', state];
+    (li, { name, state, behind, lastError, note, givenUp, paused, ...tries }) => {
+      const [level, words] = givenUp ? GIVEN_UP : STATES[state] ?? ['away', state];
       remark(li.firstChild, level);
       sayWithLinks(li.children[1], [
         [toGroup({ topic, name }), name], ': ',
         state === 'dead-letter' ? [toLetters({ topic, name }), words] : words,
         ...state === 'behind' ? [' ', behind ? [toFind(behind), shortId(behind)] : 'another'] : [],
         tries.attempts && `, ${attemptsOf(tries, model.now)}`,
+        paused && ', and the group is paused',
       ]);
       say(li.lastChild, [lastError, note].filter(Boolean).join('\n'));
     });
