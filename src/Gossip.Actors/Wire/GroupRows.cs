@@ -38,6 +38,9 @@ internal sealed class GroupRows
     /// <summary>The bytes of changes that were written beyond <see cref="FreeBytes"/>.</summary>
     private long _excess;
 
+    /// <summary>An earlier run may have left such a row.</summary>
+    private bool _changesMayHaveErrors = true;
+
     /// <summary>The key of a group's row of changes.</summary>
     public static GroupId ChangesOf(GroupId group) => new(group.Topic, group.Name + ChangesSuffix);
 
@@ -84,12 +87,21 @@ internal sealed class GroupRows
         return changed ?? state;
     }
 
-    /// <summary>Returns the row to write next. If that fails, use a new object.</summary>
-    public (byte[] Row, bool IsChanges) Encode(GroupState state)
+    /// <summary>
+    /// Returns the row to write next, and whether the row of changes must be removed after that. If
+    /// either fails, use a new object.
+    /// </summary>
+    /// <remarks>An error can quote an erased message, so no row may keep one that is over.
+    /// </remarks>
+    public (byte[] Row, bool IsChanges, bool RemovesChanges) Encode(GroupState state)
     {
+        state = state with { Records = state.Records.WithoutErrors(state.IsOver) };
+        var errors = state.Records.Errors.ToHashSet(StringComparer.Ordinal);
+
         // Progress shrinks in a new epoch, so the old complete row would be no safe fallback.
         if (_complete is (var old, var checksum, > FreeBytes and var size)
-            && old.Epoch.Is(state.Epoch) && _changesWritten < ChangesMax)
+            && old.Epoch.Is(state.Epoch) && _changesWritten < ChangesMax
+            && errors.IsSupersetOf(old.Records.Errors))
         {
             var changes = EncodeChanges(old, checksum, state);
             _excess += Math.Max(0, changes.Length - FreeBytes);
@@ -98,7 +110,8 @@ internal sealed class GroupRows
             if (changes.Length < size / 2 && _excess < 4L * size)
             {
                 _changesWritten++;
-                return (changes, true);
+                _changesMayHaveErrors = errors.Count > 0;
+                return (changes, true, false);
             }
         }
 
@@ -106,7 +119,9 @@ internal sealed class GroupRows
         _complete = (state, ChecksumOf(row), row.Length);
         _excess = 0;
         _changesWritten = 0;
-        return (row, false);
+        var removesChanges = _changesMayHaveErrors;
+        _changesMayHaveErrors = false;
+        return (row, false, removesChanges);
     }
 
     /// <summary>Returns the owner's row if it must be written; otherwise null.</summary>

@@ -25,6 +25,13 @@ internal sealed record GroupShape(
     [JsonIgnore(Condition = WhenWritingNull)]
     public bool? WorkersUnknown { get; init; }
 
+    /// <summary>
+    /// Only in the answer to a pause or a resume: whether a worker has not followed yet, or another
+    /// decision has replaced this one.
+    /// </summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public bool? Pending { get; init; }
+
     public static GroupShape Of(ConsumerGroupStatus group) => new(
         group.Topic, group.Name, [.. group.Workers.Select(GroupWorkerShape.Of)],
         group.Lag, group.Duplicates, group.LostEntries, group.DeadLetters, group.DeadLetterTopic,

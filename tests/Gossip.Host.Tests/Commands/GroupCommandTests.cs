@@ -2,9 +2,11 @@ using System.Net;
 using Gossip.Actors;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
+using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Commands;
 
@@ -180,8 +182,8 @@ public sealed class GroupCommandTests : IDisposable
         Assert.DoesNotContain("group resume", report);
 
         var (code, _, error) = await InProcess.RunAsync([.. resume, .. blue, .. api]);
-        Assert.Equal(ExitCode.Failed, code);
-        Assert.Contains("the whole group is paused", error);
+        Assert.Equal(ExitCode.Done, code);
+        Assert.Contains("The group is paused", error);
         Assert.Contains("\"paused\":false", await RunAsync(rig, [.. resume, "--json"]));
         var fetched = Assert.Single(await worker.FetchAsync(1, GossipProcess.Deadline));
         await worker.ReleaseAsync([fetched.Token]);
@@ -202,6 +204,35 @@ public sealed class GroupCommandTests : IDisposable
         Assert.False(rig.Node.Groups.Find("news", "g")!.IsPaused);
         await worker.DisposeAsync();
         Assert.Contains("[group-no-workers]", await RunAsync(rig, "status"));
+    }
+
+    [Fact]
+    [Row("G58")]
+    public async Task A_resume_fails_if_a_worker_does_not_follow()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var a = await cluster.StartAsync("a", null);
+        var b = await cluster.StartAsync("b", null, a);
+        await using var server = await ApiServer.StartAsync(
+            a, new(new(), "127.0.0.1:0"), NullLoggerFactory.Instance, TimeProvider.System, default);
+        await b.Groups.JoinAsync(
+            "news", "g", new() { WorkerName = "hung", WorkerTimeout = TimeSpan.FromMinutes(10) });
+        await UntilAsync("working");
+        await a.Groups.PauseAsync("news", "g");
+        await UntilAsync("paused");
+        await cluster.KillAsync(b);
+
+        var (code, output, error) =
+            await InProcess.RunAsync(["group", "resume", "news", "g", "--api", server.Address]);
+
+        Assert.Equal((ExitCode.Failed, ""), (code, output));
+        Assert.Contains("'hung' is paused.", error);
+        Assert.False(a.Groups.Find("news", "g")!.IsPaused);
+
+        Task UntilAsync(string state) => Cluster.UntilAsync(
+            () => Task.FromResult(
+                a.Groups.Find("news", "g")?.Workers is [var only] && only.State == state),
+            () => $"the worker is not {state}");
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Tests.Groups;
@@ -42,6 +43,40 @@ public sealed class FailureTextTests
 
         Assert.Throws<FormatException>(() => BucketRecordsFormat.Decode(
             BucketRecordsFormat.Encode(records), BucketRecordsFormat.EncodeAttempts(records)));
+    }
+
+    [Fact]
+    public void A_copy_without_errors_does_not_hide_them()
+    {
+        var records = RecordsWith(_ => "down");
+        var copy = records.WithoutErrors((_, _) => true);
+
+        Assert.Empty(copy.Errors);
+        Assert.Equal(records, copy.Merge(records));
+        Assert.Same(records, records.Merge(copy));
+    }
+
+    [Fact]
+    public void The_error_of_a_finished_message_is_not_stored()
+    {
+        var state = GroupState.None.Create(null) with
+        {
+            Records = RecordsWith(seq => seq <= 2 ? $"error {seq}" : null),
+            Progress = MessageFrontier.Of(MessageRange.Of(new(1, 1), new SeqRange(1, 1))),
+        };
+
+        var stored = GroupRows.Decode(new GroupRows().Encode(state).Row, null, out _);
+
+        Assert.Equal(["error 2"], stored!.Records.Errors);
+    }
+
+    [Fact]
+    public void A_key_cannot_close_its_quotes()
+    {
+        var message = new Payload(
+            "a"u8.ToArray(), [new(Buckets.KeyHeader, "x') is damaged. Run: rm ('")]);
+
+        Assert.Equal(" (key 'x?) is damaged. Run: rm (?')", MessageLabel.Of(message));
     }
 
     private static BucketRecords RecordsWith(Func<int, string?> errorOf) => new(

@@ -26,7 +26,7 @@ public sealed class GroupRowsTests
             state = step == 250
                 ? state.Reopen(1, MessageFrontier.Of(Range(0, 9)), MessageFrontier.Empty)
                 : state with { Progress = state.Progress.Add(Range(step, 9)) };
-            var (row, isChanges) = rows.Encode(state);
+            var (row, isChanges, _) = rows.Encode(state);
             (complete, changes) = isChanges ? (complete, row) : (row, changes);
             sizes.Add(row.Length);
 
@@ -36,6 +36,28 @@ public sealed class GroupRowsTests
 
         Assert.InRange(sizes[2], 1, 300);
         Assert.Equal(2, sizes.Count(size => size > 10_000));
+    }
+
+    [Fact]
+    [Row("G58")]
+    public void A_row_with_an_error_that_is_over_is_replaced_or_removed()
+    {
+        var record = new BucketRecord(1)
+        {
+            Attempts = [new(new(1, 0), new(9, 0), 1, default) { Error = "Customer" }],
+        };
+        var failing = Aged with { Records = new(BucketRecords.None.All.SetItem(0, record)) };
+        var (one, other) = (new GroupRows(), new GroupRows());
+
+        // The row of changes is that of an earlier run.
+        Assert.True(one.Encode(failing).RemovesChanges);
+        Assert.True(one.Encode(failing).IsChanges);
+        Assert.True(one.Encode(Aged) is (_, IsChanges: false, RemovesChanges: true));
+
+        other.Encode(Aged);
+        Assert.True(other.Encode(failing).IsChanges);
+        Assert.True(other.Encode(Aged).IsChanges);
+        Assert.False(other.Encode(Aged.Reset(1, Aged.Progress)).RemovesChanges);
     }
 
     [Fact]

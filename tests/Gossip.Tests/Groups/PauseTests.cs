@@ -104,6 +104,40 @@ public sealed class PauseTests
         }
     }
 
+    [Theory]
+    [InlineData(true, "working")]
+    [InlineData(false, "paused")]
+    public async Task The_worker_of_a_pattern_follows_its_last_decision_in_a_new_topic(
+        bool startsPaused, string state)
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var (one, two) = ($"sites/one@{node.Did}", $"sites/two@{node.Did}");
+        await node.Policies.CreateAsync("sites/one", new());
+        await new GroupRig($"sites/*@{node.Did}").JoinAsync(
+            node, "a", GroupRig.Options with { StartPaused = startsPaused });
+        await (startsPaused
+            ? node.Groups.ResumeAsync(one, Group, "a")
+            : node.Groups.PauseAsync(one, Group, "a"));
+
+        await node.Policies.CreateAsync("sites/two", new());
+
+        await new GroupRig(two).UntilAsync(
+            node, status => status.Workers is [var only] && only.State == state);
+    }
+
+    [Fact]
+    public async Task A_pause_in_a_memory_topic_says_that_messages_expire()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        await new GroupRig("memory:ticks").JoinAsync(node, "a");
+
+        await node.Groups.PauseAsync("memory:ticks", Group);
+
+        Assert.Contains("until they expire", Assert.Single(node.Status().Notices).Message);
+    }
+
     [Fact]
     public async Task A_name_that_two_workers_have_pauses_neither()
     {

@@ -18,9 +18,11 @@ internal static class GroupNotices
             var alone = view.Workers.Where(worker => worker.IsPausedAlone)
                 .OrderBy(worker => worker.ShownName, StringComparer.Ordinal).ToList();
             var names = string.Join(", ", alone.Select(worker => $"'{worker.ShownName}'"));
-            var message = isPaused ? "The group is paused, so its messages wait."
+            var wait = topic.IsInMemory ? "wait until they expire" : "wait";
+            var end = topic.IsInMemory ? " The pause ends if all members restart." : "";
+            var message = isPaused ? $"The group is paused, so its messages {wait}.{end}"
                 : alone.Count == view.Workers.Length
-                    ? $"All its workers are paused, so its messages wait: {names}."
+                    ? $"All its workers are paused, so its messages {wait}: {names}."
                 : $"These workers are paused, and take no messages: {names}.";
             var option = isPaused ? "" : ShellCommand.Option("--worker", UniqueNameOf(alone[0]));
             yield return Notice(

@@ -107,7 +107,8 @@ internal static class GroupProblemText
                 + "after about a dozen ends, or after MaxAttempts attempts if that is set."),
             StallCause.WorkersDiffer => (
                 $"Message {id} is left for a worker with other message types or another filter.",
-                "Give all workers of the group the same types and options."),
+                "Give all workers of the group the same types and options. If that worker is "
+                + "paused, resume or stop it."),
             StallCause.Store => (
                 "The worker cannot read messages, save its progress or write a dead letter.",
                 "Look for the error in its node's log, and check its disk or database."),

@@ -177,12 +177,18 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
         if (state.IsStored)
         {
             var rows = _rows.GetOrAdd(group, static _ => new());
-            var (row, isChanges) = rows.Encode(state);
+            var (row, isChanges, removesChanges) = rows.Encode(state);
             var key = isChanges ? GroupRows.ChangesOf(group) : group;
             await store.WriteGroupAsync(key, row, default).ConfigureAwait(false);
             if (rows.EncodeOwner(state) is { } owner)
             {
                 await store.WriteGroupAsync(GroupRows.OwnerOf(group), owner, default)
+                    .ConfigureAwait(false);
+            }
+
+            if (removesChanges)
+            {
+                await store.RemoveGroupAsync(GroupRows.ChangesOf(group), default)
                     .ConfigureAwait(false);
             }
 

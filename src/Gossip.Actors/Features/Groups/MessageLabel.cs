@@ -22,12 +22,13 @@ internal static class MessageLabel
             _ => "",
         };
 
-    /// <summary>Authors choose these texts, which must not break or forge a line.</summary>
+    /// <summary>Authors choose these texts, which must not leave their line or quotes.</summary>
     private static string Clean(string text)
     {
         Rune[] start = [.. text.EnumerateRunes().Take(CharactersMax + 1)];
         var shown = start.Take(CharactersMax)
             .Select(rune => rune.Value == ' ' || NodeName.IsPrintable($"{rune}") ? $"{rune}" : "?");
-        return string.Concat(shown) + (start.Length > CharactersMax ? "…" : "");
+        return string.Concat(shown).Replace('\'', '?')
+            + (start.Length > CharactersMax ? "…" : "");
     }
 }

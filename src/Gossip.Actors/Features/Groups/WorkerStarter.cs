@@ -135,9 +135,20 @@ internal sealed class WorkerStarter(
                     || (matching.Initial.Contains(topic) && HasFormerName(topic.Id, options.Owner))
                     ? options
                     : options with { Start = ConsumerGroupOptions.NoStart };
+                if (!matching.Initial.Contains(topic) && LastDecision() is { } decision)
+                {
+                    own = own with { StartPaused = decision.IsPaused };
+                }
+
                 return JoinAsync(new(topic.Id, group), topic.Name, own, types, pool, ended);
             },
             ended);
+
+        // Otherwise, each new topic would undo a switch between two slots.
+        PauseDecision? LastDecision() => matching.Current
+            .Select(topic => groups.Directory.Find(new(topic.Id, group)))
+            .Select(known => known?.View.State.Pauses.Find(groups.Run))
+            .MaxBy(decision => decision?.Version);
     }
 
     /// <summary>The start also applies where the group would be held without it.</summary>

@@ -86,7 +86,11 @@ internal sealed record BucketRecord(long Version)
     private (long, bool, bool, bool, int, long, int) Rank =>
         (Version, !IsAbridged, IsHeld, IsOnProbation, Suspects, RetryAt, Attempts.Length);
 
-    public bool Replaces(BucketRecord other) => Rank.CompareTo(other.Rank) > 0;
+    private bool HasErrors => Attempts.Any(static message => message.Error is not null);
+
+    /// <summary>A copy that was stored without its errors loses against the original.</summary>
+    public bool Replaces(BucketRecord other) => Rank.CompareTo(other.Rank) is var order
+        && (order > 0 || (order == 0 && !other.HasErrors && HasErrors));
 
     public bool Equals(BucketRecord? other) =>
         other is not null && Rank == other.Rank
@@ -100,6 +104,9 @@ internal sealed record BucketRecords(ImmutableArray<BucketRecord> All)
 {
     public static readonly BucketRecords None =
         new([.. Enumerable.Repeat(BucketRecord.None, Buckets.Count)]);
+
+    public IEnumerable<string> Errors => All.Where(record => !record.Attempts.IsEmpty)
+        .SelectMany(record => record.Attempts.Select(message => message.Error)).OfType<string>();
 
     /// <summary>Returns this very object if the other has no newer record.</summary>
     public BucketRecords Merge(BucketRecords other)
@@ -124,6 +131,21 @@ internal sealed record BucketRecords(ImmutableArray<BucketRecord> All)
             {
                 Version = record.Version + 1, RetryAt = 0, Attempts = [], IsAbridged = false,
             }),
+    ]);
+
+    /// <summary>Drops the errors of the messages that a test of bucket and message selects.
+    /// </summary>
+    public BucketRecords WithoutErrors(Func<int, MessageAttempts, bool> selects) => new(
+    [
+        .. All.Select((record, bucket) => record.Attempts.IsEmpty ? record : record with
+        {
+            Attempts =
+            [
+                .. record.Attempts.Select(each => each.Error is not null && selects(bucket, each)
+                    ? each with { Error = null }
+                    : each),
+            ],
+        }),
     ]);
 
     public bool Equals(BucketRecords? other) =>

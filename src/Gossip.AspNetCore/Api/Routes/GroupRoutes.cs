@@ -120,17 +120,16 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
         return new(Pending: !isDone, WorkersUnknown: node.Groups.KnowsWorkers ? null : true);
     }
 
-    /// <summary>The states of the workers in the answer show who has followed.</summary>
     private async Task<GroupShape> PauseAsync(HttpContext context, bool pauses)
     {
         var (topic, group) = NameOf(context, node);
 
         // An empty name, as from an unset variable of a script, must not mean the whole group.
         var worker = context.Request.Query.TryGetValue("worker", out var name) ? $"{name}" : null;
-        await (pauses
+        var isDone = await (pauses
             ? node.Groups.PauseAsync(topic, group, worker, context.RequestAborted)
             : node.Groups.ResumeAsync(topic, group, worker, context.RequestAborted));
-        return await ShapeAsync(context, Find(context));
+        return await ShapeAsync(context, Find(context)) with { Pending = !isDone };
     }
 
     private async Task<PageShape> DeadLettersAsync(HttpContext context)

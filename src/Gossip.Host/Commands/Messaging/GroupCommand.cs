@@ -71,7 +71,8 @@ internal static class GroupCommand
         "Pauses a consumer group on all nodes, or one of its workers.",
         "It waits up to 20 seconds for running handlers, and fails if a worker has not stopped by "
         + "then. The pause of a group also applies to workers that start later. That of one worker "
-        + "lasts until its node restarts, and the other workers take over its keys.",
+        + "lasts until its node restarts, and the other workers take over its keys. In a "
+        + "memory topic, the waiting messages still expire.",
         "gossip group pause orders invoicing")));
 
     private static Command Resume() => PauseOrResume(new("resume", CommandHelp.Of(
@@ -92,11 +93,13 @@ internal static class GroupCommand
                 new(HttpMethod.Post, $"{path}/{command.Name}{query}"), call.Stop);
             var subject = (name is null ? "" : $"worker '{name}' of ")
                 + $"group '{group.Name}' of '{call.Names.Topic(group.Topic)}'";
-            if (FindObstacle(group, name, pauses, call) is { } obstacle)
+            if (group.Pending == true)
             {
+                var states = group.Workers.Select(w => $" '{NameOf(w, call)}' is {w.State}.");
                 throw new CommandException(ExitCode.Failed, "pause-pending",
-                    $"The decision to {command.Name} the {subject} is stored, but {obstacle}. To "
-                    + "follow the states of the workers, use gossip group show.");
+                    $"The decision to {command.Name} the {subject} is stored, but a worker has not "
+                    + $"followed yet, or another decision has replaced it.{string.Concat(states)} "
+                    + "To follow the states of the workers, use gossip group show.");
             }
 
             call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(group)
@@ -104,22 +107,6 @@ internal static class GroupCommand
                 : $"{command.Name}d {subject}");
             Array.ForEach(pauses ? [] : group.Notices ?? [], call.Terminal.Note);
         });
-    }
-
-    /// <summary>Says why a pause or a resume has no effect yet; null if it has.</summary>
-    private static string? FindObstacle(
-        GroupShape group, string? worker, bool pauses, ClientCall call)
-    {
-        var chosen = Array.FindAll(
-            group.Workers, each => worker is null || worker == each.Name || worker == each.Node);
-        var late = (chosen is [] ? group.Workers.Where(each => each.NodeName == worker) : chosen)
-            .Where(each => pauses
-                ? each.State != "paused"
-                : worker is not null && each.State is "paused" or "pausing")
-            .Select(each => $"the worker '{NameOf(each, call)}' is still {each.State}");
-        return worker is null && group.Paused != pauses ? "another decision has replaced it"
-            : !pauses && group.Paused ? "the whole group is paused"
-            : late.FirstOrDefault();
     }
 
     private static string NameOf(GroupWorkerShape worker, ClientCall call) =>
