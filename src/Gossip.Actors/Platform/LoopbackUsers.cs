@@ -28,6 +28,15 @@ internal static class LoopbackUsers
     private const byte Established = 1;
     private const byte Listening = 10;
 
+    /// <summary>Whether this system tells the users of TCP connections. Sandboxes may not.
+    /// </summary>
+    public static bool AreKnown()
+    {
+        var any = new IPEndPoint(IPAddress.Loopback, 0);
+        return OperatingSystem.IsLinux()
+            && Ask(Describe(any, any, ProtocolType.Tcp, ListAll), new byte[512]) == 0;
+    }
+
     /// <summary>
     /// Returns false for an address beyond loopback, and for a socket that is already closed. After
     /// dialing, ask only once the other end has answered: a socket has no owner until its accept.

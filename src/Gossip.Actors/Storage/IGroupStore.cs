@@ -13,4 +13,11 @@ internal interface IGroupStore
 
     /// <summary>Removes the state of a group, if there is one.</summary>
     Task RemoveGroupAsync(GroupId group, CancellationToken stop);
+
+    /// <summary>
+    /// Removes the state that an operator has stored without a node, if there is one and it is
+    /// outdated. Only a shared store has such states.
+    /// </summary>
+    Task RemoveDecisionAsync(GroupId group, Predicate<byte[]> isOutdated, CancellationToken stop) =>
+        Task.CompletedTask;
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
@@ -83,4 +84,6 @@ internal sealed class ViewerSettings
     /// <summary>The only token that is admitted; null admits whom a node without tokens does.
     /// </summary>
     public string? Secret { get; init; }
+
+    public static string DrawSecret() => RandomNumberGenerator.GetHexString(64);
 }

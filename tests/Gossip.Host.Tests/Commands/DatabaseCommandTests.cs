@@ -136,9 +136,11 @@ public sealed class DatabaseCommandTests(PostgresServer server) : IClassFixture<
         await shop.DisposeAsync();
         await shop.StartWorkerAsync();
         await WaitUntilPausedAsync();
-        var shown = await shop.RunAsync("group", "show", "orders", "billing");
+        var (_, shown, note) = await InProcess.RunAsync(
+            "group", "show", "orders", "billing", "--database", shop.Database);
 
         Assert.Contains("workers: not stored", shown, StringComparison.Ordinal);
+        Assert.Contains("group resume orders billing --database", note, StringComparison.Ordinal);
         Assert.DoesNotContain("good-3", shop.Handled);
         await shop.RunAsync("group", "resume", "orders", "billing");
         await shop.WaitForHandledAsync(3);
@@ -163,6 +165,55 @@ public sealed class DatabaseCommandTests(PostgresServer server) : IClassFixture<
         Assert.Equal((1, 1), ((int)result["sentBack"]!, (int)result["unavailable"]!));
         await shop.WaitForGroupAsync(("deadLetters", 1), ("lag", 0));
         Assert.Equal("bad-2", shop.Handled.Last());
+    }
+
+    [PostgresFact]
+    public async Task A_dead_letter_that_retention_may_overtake_stays_until_an_instance_runs()
+    {
+        await using var shop = new ViewedService(await server.CreateDatabaseAsync());
+        await shop.StartWorkerAsync();
+        await shop.PublishAsync("good-1");
+        await shop.WaitForHandledAsync(1);
+        await shop.First.PurgeTopicAsync("orders", force: true);
+        await shop.PublishAsync("bad-1");
+        await shop.WaitForGroupAsync(("deadLetters", 1), ("lag", 0));
+        await shop.DisposeAsync();
+        await (await shop.StartAsync("mail")).PublishAsync("letters", "hello");
+        shop.Broken.Clear();
+
+        var (_, output, note) = await InProcess.RunAsync([.. Retry, "--database", shop.Database]);
+
+        Assert.Matches("sent back: 0; kept because .*: 1", output);
+        Assert.Contains("--api", note, StringComparison.Ordinal);
+        await shop.WaitForGroupAsync(("deadLetters", 1), ("lag", 0));
+        await shop.StartWorkerAsync();
+        await shop.RunAsync(Retry);
+        await shop.WaitForHandledAsync(2);
+    }
+
+    [PostgresFact]
+    public async Task Deleting_a_group_deletes_its_decisions_but_not_those_of_a_new_group()
+    {
+        await using var shop = await StartWithDeadLetterAsync();
+        await shop.DisposeAsync();
+        await shop.RunAsync(Retry);
+        Assert.Equal(1L, await CountDecisionsAsync());
+
+        await (await shop.StartAsync()).Groups.DeleteAsync("orders", "billing");
+
+        Assert.Equal(0L, await CountDecisionsAsync());
+
+        // A vacant seat keeps the deletion, which a new seat restores before the new group.
+        await shop.DisposeAsync();
+        await using var other = new ViewedService(shop.Database) { Application = "other" };
+        await other.StartWorkerAsync();
+        await other.RunAsync("group", "pause", "orders", "billing");
+        await other.StartWorkerAsync();
+        await other.DisposeAsync();
+        Assert.Equal(1L, await CountDecisionsAsync());
+
+        Task<object?> CountDecisionsAsync() => PostgresServer.QueryAsync(
+            shop.Database, "SELECT count(*) FROM gossip_seats.consumer_groups WHERE seat = 0");
     }
 
     [PostgresTheory]
@@ -257,6 +308,7 @@ public sealed class DatabaseCommandTests(PostgresServer server) : IClassFixture<
     [Theory]
     [InlineData("must not contain a password", "--database", "Host=/none;Password=" + Password)]
     [InlineData("must not contain a password", "--database", $"postgres://a:{Password}@%2Fnone/b")]
+    [InlineData("must not contain a password", "--database", $"Host=/none;SSL Password={Password}")]
     [InlineData("needs the path of a file", "--database-file", "Host=/none;Password=" + Password)]
     [InlineData("either --data or --database", "--database", "Host=/none", "--data", "none")]
     [InlineData("applies only to a database", "--network", "east", "--data", "none")]

@@ -1,8 +1,10 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Host.Commands;
 using Gossip.Host.Node;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -162,18 +164,38 @@ public sealed class DatabaseViewerTests(PostgresServer server) : IClassFixture<P
     }
 
     [PostgresFact]
-    public async Task The_port_of_a_client_command_refuses_callers_without_its_secret()
+    public async Task With_a_token_only_the_files_of_the_page_are_open()
     {
         await using var shop = new ViewedService(await server.CreateDatabaseAsync());
-        await shop.StartAsync();
-        await using var viewer = await ViewerServer.StartAsync(
-            new() { Connection = shop.Database, Secret = "sesame" },
-            new(TextWriter.Null, TextWriter.Null, isJson: false), TimeProvider.System, default);
-        using var http = new HttpClient { BaseAddress = new(viewer.Address) };
+        await shop.StartWorkerAsync();
+        var pipe = new Pipe();
+        await using var output = new StreamWriter(pipe.Writer.AsStream()) { AutoFlush = true };
+        using var lines = new StreamReader(pipe.Reader.AsStream());
+        using var stop = new CancellationTokenSource(GossipProcess.Deadline);
+        var serving = DashboardCommand.ServeAsync(
+            new() { Connection = shop.Database, Secret = ViewerSettings.DrawSecret() },
+            new(output, TextWriter.Null, isJson: true), TimeProvider.System, stop.Token);
+        var printed = JsonNode.Parse((await lines.ReadLineAsync(stop.Token))!)!;
+        using var http = new HttpClient { BaseAddress = new((string)printed["dashboard"]!) };
 
-        using var answer = await http.GetAsync("/topics");
+        Assert.Contains("<html", await http.GetStringAsync(""), StringComparison.Ordinal);
+        Assert.NotEmpty(await http.GetStringAsync("app.js"));
+        await ExpectAsync(HttpStatusCode.Unauthorized);
+        http.DefaultRequestHeaders.Authorization = new("Bearer", ViewerSettings.DrawSecret());
+        await ExpectAsync(HttpStatusCode.Unauthorized);
+        http.DefaultRequestHeaders.Authorization = new("Bearer", (string)printed["token"]!);
+        await ExpectAsync(HttpStatusCode.OK);
+        await stop.CancelAsync();
+        await serving;
 
-        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+        async Task ExpectAsync(HttpStatusCode expected)
+        {
+            using var topics = await http.GetAsync("/topics");
+            using var pause = await http.PostAsync("/topics/orders/groups/billing/pause", null);
+            using var feed =
+                await http.GetAsync("stream", HttpCompletionOption.ResponseHeadersRead);
+            Assert.All([topics, pause, feed], answer => Assert.Equal(expected, answer.StatusCode));
+        }
     }
 
     private static Task<GossipNode> StartAsync(ViewedService shop) => ViewerNode.StartAsync(

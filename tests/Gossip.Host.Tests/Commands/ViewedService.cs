@@ -15,6 +15,8 @@ internal sealed class ViewedService(string database) : IAsyncDisposable
 
     public string Database => database;
 
+    public string Application { get; init; } = "shop";
+
     /// <summary>The orders for which the handler fails.</summary>
     public ConcurrentDictionary<string, bool> Broken { get; } = new();
 
@@ -25,12 +27,12 @@ internal sealed class ViewedService(string database) : IAsyncDisposable
 
     public GossipNode First => _instances[0];
 
-    public async Task<GossipNode> StartAsync(string application = "shop", string? network = null)
+    public async Task<GossipNode> StartAsync(string? application = null, string? network = null)
     {
         var options = new GossipOptions
         {
             SharedDatabase = database,
-            ApplicationName = application,
+            ApplicationName = application ?? Application,
             Listen = "127.0.0.1:0",
             Network = network ?? RigDefaults.Network,
         };

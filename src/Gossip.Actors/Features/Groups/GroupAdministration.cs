@@ -215,6 +215,10 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
         List<FailedMessage> reopened = [], republished = [];
         List<MessageRange> messages = [];
         var next = 0;
+
+        // A viewer cannot publish a copy, and must not close a letter whose original may go first.
+        var isUnattended = groups.MayHaveWorkersAsync is { } mayHaveWorkers
+            && !await mayHaveWorkers(id, stop).ConfigureAwait(false);
         try
         {
             while (next < selected.Count && messages.Count + republished.Count < SentBackMax)
@@ -233,7 +237,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
                 {
                     republished.Add(failed);
                 }
-                else if (ranges is not null)
+                else if (ranges is not null && !(prefersCopy && isUnattended))
                 {
                     messages.AddRange(ranges);
                     reopened.Add(failed);

@@ -59,6 +59,10 @@ internal sealed class GroupParts
     /// </summary>
     public Func<GroupCall, Task>? StoreDecision { get; set; }
 
+    /// <summary>Lets a viewer tell from the seats whether a group's workers may be running.
+    /// </summary>
+    public Func<GroupId, CancellationToken, Task<bool>>? MayHaveWorkersAsync { get; set; }
+
     public bool KnowsWorkers => StoreDecision is null;
 
     /// <inheritdoc cref="WorkerSettings.Run"/>

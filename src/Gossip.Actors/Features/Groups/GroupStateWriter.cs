@@ -192,6 +192,12 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
                     .ConfigureAwait(false);
             }
 
+            if (state.IsDeleted)
+            {
+                // No seat ever replaces that row, so it would bring the group back.
+                await store.RemoveDecisionAsync(group, IsOutdated, default).ConfigureAwait(false);
+            }
+
             return;
         }
 
@@ -199,6 +205,9 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
         await store.RemoveGroupAsync(GroupRows.OwnerOf(group), default).ConfigureAwait(false);
         await store.RemoveGroupAsync(GroupRows.ChangesOf(group), default).ConfigureAwait(false);
         await store.RemoveGroupAsync(group, default).ConfigureAwait(false);
+
+        bool IsOutdated(byte[] decision) => GroupRows.DecodeAll([(group, decision)])
+            .All(row => row.State?.Epoch.Replaces(state.Epoch) != true);
     }
 
     private (Dictionary<GroupId, GroupState>, TaskCompletionSource<GossipException?>, Task)?

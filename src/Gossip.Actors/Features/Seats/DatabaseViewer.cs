@@ -51,6 +51,7 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
             new(GossipErrorCodes.WriteRefused, "The viewer of a database cannot publish."));
         groups.StoreDecision = call =>
             call is GroupCall.ForgetTopic ? Task.CompletedTask : DecideAsync(call);
+        groups.MayHaveWorkersAsync = MayHaveWorkersAsync;
         frame.Lifecycle.OnStart(StartStage.Services, BeginAsync);
         frame.StartJobAt(StartStage.CatchUp, new(
             "database-view", "The viewer cannot read the database", RefreshAsync)
@@ -103,6 +104,16 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
     Task<long?> IPeerFloors.FloorOfAsync(
         Did peer, TopicId topic, LogId log, CancellationToken stop) =>
         Task.FromResult<long?>(_seatKeys.Contains(peer) ? 1 : null);
+
+    /// <summary>Whether an instance runs that has the group, and that its owner admits.</summary>
+    private async Task<bool> MayHaveWorkersAsync(GroupId id, CancellationToken stop)
+    {
+        var stored = await store.ReadOtherGroupsAsync([id.Topic], stop).ConfigureAwait(false);
+        var rows = SeatGroups.Decode(stored).Where(row => row.Group == id).ToList();
+        var (seats, owner) = (Seats, GroupDecisions.Merge(rows.Select(row => row.State)).Owner);
+        return rows.Exists(row => seats.Find(row.Seat) is { } seat && seats.IsAwaited(seat)
+            && owner?.Admits(seat.Application) != false);
+    }
 
     private List<ViewedTopic> ReadDatabase(SqlSession session)
     {

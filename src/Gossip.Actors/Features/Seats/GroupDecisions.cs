@@ -75,7 +75,9 @@ internal sealed class GroupDecisions(NodeContext node, ViewedDatabase viewed, IS
             .FirstOrDefault(seat => seat is not null && seats.IsAwaited(seat));
         if (late is null)
         {
-            SharedDecisions.Write(session, id, new GroupRows().Encode(decided).Row);
+            // No instance rewrites this row, so it would keep the error of an erased message.
+            var kept = decided with { Records = decided.Records.WithoutErrors((_, _) => true) };
+            SharedDecisions.Write(session, id, new GroupRows().Encode(kept).Row);
         }
 
         return late;
@@ -90,8 +92,13 @@ internal sealed class GroupDecisions(NodeContext node, ViewedDatabase viewed, IS
                 $"The database no longer has the consumer group '{decision.Group.Name}'.");
         }
 
-        if (decision is GroupCall.Reopen { Letters: var letters }
-            && !letters.Intersect(stored.Epoch.SentBack).IsEmpty)
+        var letters = decision switch
+        {
+            GroupCall.Reopen retry => retry.Letters,
+            GroupCall.Discard discard => discard.Letters,
+            _ => MessageFrontier.Empty,
+        };
+        if (!letters.Intersect(stored.Epoch.SentBack).IsEmpty)
         {
             throw new GossipException(
                 GossipErrorCodes.DeadLetterUnknown,

@@ -54,6 +54,11 @@ internal static class RoutedFeatures
 
         public Task RemoveGroupAsync(GroupId group, CancellationToken stop) =>
             (store.FindInMemory(group.Topic) ?? durable).RemoveGroupAsync(group, stop);
+
+        public Task RemoveDecisionAsync(
+            GroupId group, Predicate<byte[]> isOutdated, CancellationToken stop) =>
+            (store.FindInMemory(group.Topic) ?? durable)
+                .RemoveDecisionAsync(group, isOutdated, stop);
     }
 
     private sealed class Removal(RoutedStore store, ITopicRemovalStore durable) : ITopicRemovalStore

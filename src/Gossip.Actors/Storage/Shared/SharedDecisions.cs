@@ -40,4 +40,18 @@ internal static class SharedDecisions
             EpochFile.Draw());
         session.Flush();
     }
+
+    /// <summary>Call it in a transaction. Its lock waits for a decision that is being stored.
+    /// </summary>
+    public static void Remove(SqlSession session, GroupId group, Predicate<byte[]> isOutdated)
+    {
+        ((ISharedSession)session).Lock(SharedLock.Members, 0);
+        var row = $"FROM consumer_groups WHERE topic = {SqlQueries.TopicNumber} AND seat = {Seat} "
+            + "AND name = ?2";
+        object?[] key = [group.Topic.Hash.ToArray(), group.Name];
+        if (session.Scalar($"SELECT state {row}", key) is byte[] state && isOutdated(state))
+        {
+            session.Run($"DELETE {row}", key);
+        }
+    }
 }

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// topic only as far as this node has followed it. Otherwise a handler could publish an answer
 /// whose clock lacks the question. See docs/internals/one-store.md.
 /// </summary>
-internal partial class SharedStore : SqlStore, ITopicRemovalStore
+internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
 {
     /// <summary>The key in <c>meta</c> of the run in which the seat was last used.</summary>
     private const string MarkKey = "run_mark";
@@ -144,6 +144,10 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore
 
     Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) =>
         SharedLeftovers.DeleteAsync(Writer, only: null, stop);
+
+    Task IGroupStore.RemoveDecisionAsync(
+        GroupId group, Predicate<byte[]> isOutdated, CancellationToken stop) =>
+        ChangeAsync(session => SharedDecisions.Remove(session, group, isOutdated), stop);
 
     /// <summary>Lists the topics in which other nodes have written, in one statement.</summary>
     public Task<List<TopicId>> FindChangedAsync(CancellationToken stop) =>

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using Gossip.Actors.Diagnostics;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
@@ -90,7 +89,7 @@ internal sealed class ClientOptions
         {
             Connection = connection,
             Network = _database.NetworkOf(result),
-            Secret = RandomNumberGenerator.GetHexString(64),
+            Secret = ViewerSettings.DrawSecret(),
         };
         var viewer = await ViewerServer.StartAsync(settings, terminal, TimeProvider.System, stop);
         _viewer = new(viewer.Address, settings.Secret);

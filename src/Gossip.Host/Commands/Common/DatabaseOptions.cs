@@ -67,7 +67,8 @@ internal sealed class DatabaseOptions
     /// <summary>Any other fault of the string is reported when it is used.</summary>
     private string WithoutPassword(string text) =>
         PostgresConnectionString.RefusalWithPassword(text) is null
-        && PostgresConnectionString.RefusalOf(text) is not null
+        && (PostgresConnectionString.RefusalOf(text) is not null
+            || PostgresConnectionString.Parse(text).SslPassword is not (null or ""))
             ? throw CommandException.Usage(
                 $"{_text.Name} must not contain a password, because other users of this machine "
                 + $"can read command lines. Use {_file.Name} or {EnvironmentNames.Database}, or "

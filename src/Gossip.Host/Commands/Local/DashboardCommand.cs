@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Actors.Platform;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Host.Node;
@@ -22,12 +23,12 @@ internal static class DashboardCommand
         var command = new Command("dashboard", CommandHelp.Of(
             "Serves the dashboard for a service's shared database.",
             "The service needs no HTTP API. Looking writes nothing to the database. The command "
-            + "runs until you press Ctrl+C. It answers only its own user and root on Linux, and "
-            + "anyone on this machine elsewhere.",
+            + "runs until you press Ctrl+C. On Linux, it answers only its own user and root. "
+            + "If the system does not tell users apart, it prints a token that the page asks for.",
             "gossip dashboard --database-file shop.connection"));
         database.AddTo(command);
         command.Add(port);
-        return command.Does(async (result, terminal, stop) =>
+        return command.Does((result, terminal, stop) =>
         {
             var settings = new ViewerSettings
             {
@@ -37,14 +38,22 @@ internal static class DashboardCommand
                     + "/dashboard/ of its HTTP API."),
                 Network = database.NetworkOf(result),
                 Port = result.GetValue(port),
+                Secret = LoopbackUsers.AreKnown() ? null : ViewerSettings.DrawSecret(),
             };
-            await using var viewer = await ViewerServer.StartAsync(settings, terminal, time, stop);
-            var url = $"{viewer.Address}/dashboard/";
-            terminal.Print(terminal.IsJson
-                ? new JsonObject { ["dashboard"] = url }.ToJsonString()
-                : $"The dashboard of '{viewer.Database.Name}' is at {url}");
-            await Task.WhenAny(stop.AsTask());
-            return ExitCode.Done;
+            return ServeAsync(settings, terminal, time, stop);
         });
+    }
+
+    public static async Task<int> ServeAsync(
+        ViewerSettings settings, Terminal terminal, TimeProvider time, CancellationToken stop)
+    {
+        await using var viewer = await ViewerServer.StartAsync(settings, terminal, time, stop);
+        var (url, token) = ($"{viewer.Address}/dashboard/", settings.Secret);
+        terminal.Print(terminal.IsJson
+            ? new JsonObject { ["dashboard"] = url, ["token"] = token }.ToJsonString()
+            : $"The dashboard of '{viewer.Database.Name}' is at {url}"
+                + (token is null ? "" : $" and asks for this token: {token}"));
+        await Task.WhenAny(stop.AsTask());
+        return ExitCode.Done;
     }
 }

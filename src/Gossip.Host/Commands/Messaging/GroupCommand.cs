@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.Actors;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
@@ -105,7 +106,10 @@ internal static class GroupCommand
             call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(group)
                 : group.WorkersUnknown == true ? Stored
                 : $"{command.Name}d {subject}");
-            Array.ForEach(pauses ? [] : group.Notices ?? [], call.Terminal.Note);
+            if (!pauses)
+            {
+                PrintNotices(group, call);
+            }
         });
     }
 
@@ -256,11 +260,19 @@ internal static class GroupCommand
                 try
                 {
                     var total = await RetryAllAsync(call, $"{path}{LetterPath(one)}/retry", time);
-                    call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(total) : LineOf(total));
+                    call.Terminal.Print(
+                        call.Terminal.IsJson ? ApiJson.Text(total) : LineOf(total, call));
+                    if (total.Unavailable > 0 && call.Database is not null)
+                    {
+                        call.Terminal.Note(
+                            "A running node may be able to retry the dead letters that were kept. "
+                            + "Start an instance if none runs, or ask one with --api.");
+                    }
                 }
-                catch (CommandException e) when (e.Code == GossipErrorCodes.DeadLetterUnknown)
+                catch (CommandException e)
+                    when (e.Code == GossipErrorCodes.DeadLetterUnknown && one is not null)
                 {
-                    await RetryFailingAsync(call, path, Reference(one!));
+                    await RetryFailingAsync(call, path, Reference(one));
                 }
             });
     }
@@ -369,18 +381,24 @@ internal static class GroupCommand
         {
             Array.ForEach(group.Problems, problem =>
                 terminal.Warn($"group '{group.Name}' of '{names.Topic(group.Topic)}': {problem}"));
-
-            // A node of release 0.6.0 sends no notices.
-            Array.ForEach(group.Notices ?? [], terminal.Note);
+            PrintNotices(group, call);
         }
     }
 
-    private static string LineOf(SentBackShape total) => $"dead letters sent back: {total.SentBack}"
+    /// <summary>Each notice ends with a command. A node of release 0.6.0 sends none.</summary>
+    private static void PrintNotices(GroupShape group, ClientCall call) =>
+        Array.ForEach(
+            group.Notices ?? [],
+            notice => call.Terminal.Note(ShellCommand.AddOptions(notice, call.Again)));
+
+    private static string LineOf(SentBackShape total, ClientCall call) =>
+        $"dead letters sent back: {total.SentBack}"
         + (total.Republished == 0
             ? ""
             : $"; published again because retention had deleted the message: {total.Republished}")
-        + (total.Unavailable == 0
-            ? ""
+        + (total.Unavailable == 0 ? ""
+            : call.Database is not null
+                ? $"; kept because they cannot be retried through the database: {total.Unavailable}"
             : $"; kept because this node has no usable copy of the message: {total.Unavailable}");
 
     private static StreamShape Label(StreamShape letter) => letter with

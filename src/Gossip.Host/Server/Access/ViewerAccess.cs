@@ -10,7 +10,7 @@ namespace Gossip.Host.Server;
 /// Refuses the routes that the viewer of a database would answer with its own state, or could not
 /// carry out. A new route is refused until it is listed here.
 /// </summary>
-/// <param name="secret">If it is not null, each request must have it as its token.</param>
+/// <param name="secret">If it is not null, all routes but the open ones need it as a token.</param>
 internal sealed class ViewerAccess(string? secret)
 {
     private const string Topic = "/topics/{name}";
@@ -34,15 +34,18 @@ internal sealed class ViewerAccess(string? secret)
     public async Task Guard(HttpContext context, RequestDelegate next)
     {
         var request = context.Request;
-        if (secret is not null && !CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes($"{request.Headers.Authorization}"),
-            Encoding.UTF8.GetBytes($"Bearer {secret}")))
+        var endpoint = context.GetEndpoint() as RouteEndpoint;
+        if (secret is not null && (endpoint is null || Scopes.Of(endpoint) != Scope.Open)
+            && !CryptographicOperations.FixedTimeEquals(
+                Encoding.UTF8.GetBytes($"{request.Headers.Authorization}"),
+                Encoding.UTF8.GetBytes($"Bearer {secret}")))
         {
-            throw new ApiException(StatusCodes.Status401Unauthorized, "token-needed",
-                "This port serves only the command that has opened it.");
+            throw new ApiException(StatusCodes.Status401Unauthorized,
+                request.Headers.Authorization.Count == 0 ? "token-needed" : "token-unknown",
+                "Use the token that gossip dashboard has printed. Other commands admit nobody.");
         }
 
-        var route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText;
+        var route = endpoint?.RoutePattern.RawText;
         if (route is not null && !Admits(request.Method, route))
         {
             throw new ApiException(StatusCodes.Status409Conflict, "node-required",
