@@ -96,6 +96,36 @@ public sealed class FailingMessageTests
     }
 
     [Fact]
+    [Row("G58")]
+    public async Task No_stored_row_keeps_the_error_of_an_erased_message()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        _rig.Before = (text, _) => throw new IOException($"Customer {text}".PadRight(400, '.'));
+        var ids = await FailAndLeaveAsync(node, 5);
+        await cluster.StopAsync(node);
+        Assert.True(await IsStoredAsync());
+
+        node = await cluster.StartAsync("a", null);
+        foreach (var id in ids)
+        {
+            await node.EraseAsync(id);
+        }
+
+        await _rig.JoinAsync(node, "a", Options);
+        await _rig.UntilAsync(node, status => status.FailingMessages == 0);
+        await cluster.StopAsync(node);
+        Assert.False(await IsStoredAsync());
+
+        async Task<bool> IsStoredAsync()
+        {
+            await using var store = await SqliteStore.OpenAsync(cluster.DirectoryOf("a"), default);
+            return (await ((IGroupStore)store).ReadGroupsAsync(default))
+                .Any(row => row.State.AsSpan().IndexOf("Customer"u8) >= 0);
+        }
+    }
+
+    [Fact]
     public async Task Loops_on_two_members_give_up_a_thousand_messages_and_lose_none()
     {
         await using var cluster = new Cluster(onDisk: false);
