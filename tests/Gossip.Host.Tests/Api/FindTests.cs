@@ -364,7 +364,7 @@ public sealed class FindTests : IAsyncLifetime
     /// <summary>Waits for the next millisecond, because topics are merged by their times.</summary>
     private async Task<string> PublishAsync(string topic, string key, string text)
     {
-        await Task.Delay(2);
+        await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System);
         return (await Node.PublishAsync(topic, text, new() { PartitionKey = key })).Id;
     }
 

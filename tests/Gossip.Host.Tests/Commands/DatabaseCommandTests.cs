@@ -75,7 +75,7 @@ public sealed class DatabaseCommandTests(PostgresServer server) : IClassFixture<
             foreach (var order in more)
             {
                 await shop.PublishAsync(order);
-                await Task.Delay(50);
+                await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System);
             }
         }
     }

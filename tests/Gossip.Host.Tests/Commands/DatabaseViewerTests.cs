@@ -144,7 +144,7 @@ public sealed class DatabaseViewerTests(PostgresServer server) : IClassFixture<P
         while (!retrying.IsCompleted || shop.Handled.Count(IsRetried) < letters.Count)
         {
             await shop.PublishAsync($"good-{published++}");
-            await Task.Delay(10);
+            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
             Assert.False(retrying.IsFaulted, $"{retrying.Exception}");
         }
 

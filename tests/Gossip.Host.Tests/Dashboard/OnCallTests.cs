@@ -196,7 +196,8 @@ public sealed class OnCallTests(Browser browser) : IClassFixture<Browser>, IDisp
         await ClickAsync(page, "Search for this text");
         await page.ReloadAsync();
         await Expect(rows).ToHaveTextAsync(["the needle"]);
-        await Expect(status).ToHaveTextAsync("The search is complete. Found 1 message.");
+        await Expect(status).ToHaveTextAsync(
+            "The search is complete. Found 1 message. For current states, open a key or an id.");
 
         await FindAsync(page, "hay");
         await ClickAsync(page, "Search for this text");
@@ -211,7 +212,8 @@ public sealed class OnCallTests(Browser browser) : IClassFixture<Browser>, IDisp
         await ClickAsync(page, "Cancel");
         await Expect(status).ToContainTextAsync("The search was canceled.");
         await ClickAsync(page, "Continue");
-        await Expect(status).ToHaveTextAsync("The search is complete. Found 130 messages.");
+        await Expect(status).ToHaveTextAsync(
+            "The search is complete. Found 130 messages. For current states, open a key or an id.");
 
         await rows.Last.ClickAsync();
         await page.Locator("#message .facts a").ClickAsync();

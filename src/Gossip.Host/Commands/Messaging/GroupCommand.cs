@@ -289,8 +289,8 @@ internal static class GroupCommand
         {
             throw new CommandException(e.ExitCode, GossipErrorCodes.DeadLetterUnknown,
                 $"This node knows {id} neither as a dead letter nor as a failing message of the "
-                + "group. Use an id that gossip group dead-letters or gossip group failing "
-                + "prints.");
+                + "group. It may be finished already, which gossip find shows. Use an id that "
+                + "gossip group dead-letters or gossip group failing prints.");
         }
     }
 

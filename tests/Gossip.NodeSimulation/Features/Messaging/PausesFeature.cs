@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.NodeSimulation;
 
 /// <summary>

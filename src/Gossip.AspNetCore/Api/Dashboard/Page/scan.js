@@ -33,8 +33,9 @@ export class TextScan {
     const progress = `Found ${found} in ${count(this.scanned)} of ${count(this.total)} entries.`;
     if (this.isRunning) return this.total ? `Searching… ${progress}` : 'Searching…';
     if (!this.isOver) return this.total ? `${this.reason} ${progress}` : this.reason;
-    return `The search is complete. ${
-      this.messages.length ? `Found ${found}.` : 'No message with this text was found.'}`;
+    return `The search is complete. ${this.messages.length
+      ? `Found ${found}. For current states, open a key or an id.`
+      : 'No message with this text was found.'}`;
   }
 
   cancel() {
