@@ -52,7 +52,11 @@ internal static class ViewerNode
         }
         catch (Exception e)
         {
-            await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
+            if (store is not null)
+            {
+                await store.DisposeAsync().ConfigureAwait(false);
+            }
+
             if (e is StoreException)
             {
                 throw CallErrors.Of(e);
