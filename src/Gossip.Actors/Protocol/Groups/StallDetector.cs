@@ -108,11 +108,17 @@ internal sealed class StallDetector(WorkerSettings settings, WorkQueue queue)
         }
 
         var heads = queue.OpenBuckets.SelectMany(bucket => bucket.Heads);
-        foreach (var message in heads.Concat(queue.Batches.SelectMany(batch => batch.Unsettled)))
+        var waits = heads.Concat(queue.Batches.SelectMany(batch => batch.Unsettled))
+            .Select(message => (Message: message, Cause: CauseOf(message, now))).ToList();
+
+        // A process that keeps ending may never live long enough to time a wait for other workers.
+        var keepsEnding = waits.Exists(wait => wait.Cause == StallCause.EndsProcess);
+        foreach (var (message, cause) in waits)
         {
-            if (CauseOf(message, now) is { } cause)
+            if (cause is not null
+                || (keepsEnding && message.Wait?.Cause == StallCause.WorkersDiffer))
             {
-                yield return (cause, message.Bucket, message);
+                yield return (cause ?? StallCause.WorkersDiffer, message.Bucket, message);
             }
         }
     }
