@@ -26,9 +26,11 @@ internal sealed class GroupPausing(NodeContext node, GroupParts groups)
                 + "paused or resumed.");
         }
 
-        // A worker that has just joined is listed only with its first status.
+        // A worker that has just joined is listed only with its first status. Until then, the
+        // directory may lack the group, which the wait would take for one that was forgotten.
+        var known = groups.Directory[id];
         await WaitAsync(id, view => !IsOwnWorkerUnlisted(view), stop).ConfigureAwait(false);
-        var workers = groups.Directory[id].View.Workers;
+        var workers = known.View.Workers;
         var chosen = worker is null ? null : Find(id, [.. workers], worker);
         var affected = workers.Where(each => chosen is null ? isPaused : each.Node == chosen.Node);
         if (affected.FirstOrDefault(each => each.Run == 0) is { } former)
