@@ -1,8 +1,12 @@
+using System.Collections.Concurrent;
+
 namespace Gossip.NodeSimulation;
 
 /// <summary>Runs many seeds, and sums up their findings, situations and speed.</summary>
 internal sealed class Campaign(Simulator simulator, StoryGenerator generator, TextWriter output)
 {
+    private const int SeedsPerReport = 50;
+
     private readonly List<(long Seed, Outcome Outcome)> _runs = [];
     private readonly SortedDictionary<string, List<long>> _seedsByCheck =
         new(StringComparer.Ordinal);
@@ -28,45 +32,28 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
             && (generator.HasDiskMembers || count.Key != OneStoreClient.Refused.Text)
         select count.Key;
 
-    public void Run(long seed)
+    public void Run(long seed) => Add(seed, simulator.Run(generator.Generate(seed)));
+
+    /// <summary>Runs the seeds in several processes, each of which takes the next one.</summary>
+    public void RunAll(IEnumerable<long> seeds, int workers)
     {
-        var outcome = simulator.Run(generator.Generate(seed));
-        _runs.Add((seed, KeepsTraces ? outcome : outcome with { Trace = [] }));
-        _virtualTime += outcome.VirtualTime;
-        _cpuTime += outcome.CpuTime;
-        foreach (var (situation, count) in outcome.Situations)
+        var queue = Partitioner.Create(seeds, EnumerablePartitionerOptions.NoBuffering);
+        Parallel.ForEach(queue.GetPartitions(workers), share =>
         {
-            _situations[situation] += count;
-        }
-
-        var unexpected = SavedStories.FindUnexpected(outcome);
-        foreach (var finding in outcome.Findings)
-        {
-            var label = unexpected.Contains(finding) ? finding.Check : $"{finding.Check} (known)";
-            _seedsByCheck.TryAdd(label, []);
-            _seedsByCheck[label].Add(seed);
-        }
-
-        foreach (var finding in unexpected)
-        {
-            var faults = Fault.All.Where(fault => finding.After.HasFlag(fault.Kind))
-                .Select(fault => fault.Name)
-                .DefaultIfEmpty("no fault");
-            output.WriteLine($"Seed {seed} (after {string.Join(',', faults)}) fails {finding}");
-            Failures.Add((seed, finding));
-        }
-
-        if (unexpected.Count > 0)
-        {
-            output.WriteLine($"  Repeat it with: {CommandLine.ToRepeat(seed, generator)}");
-        }
-
-        if (FailureFolder is not null && outcome.Findings.Count > 0)
-        {
-            var path = Path.Combine(Directory.CreateDirectory(FailureFolder).FullName, $"{seed}");
-            File.WriteAllText($"{path}.story", StoryFormat.Write(generator.Generate(seed)));
-            File.WriteAllLines($"{path}.log", outcome.Trace);
-        }
+            using var worker = new Simulator();
+            while (share.MoveNext())
+            {
+                var outcome = worker.Run(generator.Generate(share.Current));
+                lock (_runs)
+                {
+                    Add(share.Current, outcome);
+                    if (_runs.Count % SeedsPerReport == 0)
+                    {
+                        output.WriteLine($"{_runs.Count} seeds have run.");
+                    }
+                }
+            }
+        });
     }
 
     /// <summary>
@@ -116,5 +103,45 @@ internal sealed class Campaign(Simulator simulator, StoryGenerator generator, Te
             $"{_runs.Count} seeds ran, and {Failures.DistinctBy(f => f.Seed).Count()} failed. "
             + $"They simulated {_virtualTime.TotalSeconds:F0} s in {_cpuTime.TotalSeconds:F0} s "
             + $"of CPU time, which is {_virtualTime / _cpuTime:F0} times real time.");
+    }
+
+    private void Add(long seed, Outcome outcome)
+    {
+        _runs.Add((seed, KeepsTraces ? outcome : outcome with { Trace = [] }));
+        _virtualTime += outcome.VirtualTime;
+        _cpuTime += outcome.CpuTime;
+        foreach (var (situation, count) in outcome.Situations)
+        {
+            _situations[situation] += count;
+        }
+
+        var unexpected = SavedStories.FindUnexpected(outcome);
+        foreach (var finding in outcome.Findings)
+        {
+            var label = unexpected.Contains(finding) ? finding.Check : $"{finding.Check} (known)";
+            _seedsByCheck.TryAdd(label, []);
+            _seedsByCheck[label].Add(seed);
+        }
+
+        foreach (var finding in unexpected)
+        {
+            var faults = Fault.All.Where(fault => finding.After.HasFlag(fault.Kind))
+                .Select(fault => fault.Name)
+                .DefaultIfEmpty("no fault");
+            output.WriteLine($"Seed {seed} (after {string.Join(',', faults)}) fails {finding}");
+            Failures.Add((seed, finding));
+        }
+
+        if (unexpected.Count > 0)
+        {
+            output.WriteLine($"  Repeat it with: {CommandLine.ToRepeat(seed, generator)}");
+        }
+
+        if (FailureFolder is not null && outcome.Findings.Count > 0)
+        {
+            var path = Path.Combine(Directory.CreateDirectory(FailureFolder).FullName, $"{seed}");
+            File.WriteAllText($"{path}.story", StoryFormat.Write(generator.Generate(seed)));
+            File.WriteAllLines($"{path}.log", outcome.Trace);
+        }
     }
 }

@@ -31,6 +31,12 @@ internal static class CommandLine
         Description = "Run for this long instead, and fail if a situation never occurs.",
     };
 
+    private static readonly Option<uint> Workers = new("--workers")
+    {
+        Description = "The number of seeds that run at once, at most one for each core.",
+        DefaultValueFactory = _ => 1,
+    };
+
     private static readonly Option<bool> Twice =
         new("--twice") { Description = "Run the seeds again, and compare their traces." };
 
@@ -58,7 +64,7 @@ internal static class CommandLine
         {
             WithAction(RunSeeds, new("run", "Run seeds, and shrink the first new failure.")
             {
-                From, Seeds, Minutes, Twice, Situations, Runs, Save, Keep,
+                From, Seeds, Minutes, Workers, Twice, Situations, Runs, Save, Keep,
             }),
             WithAction(Replay, new("replay", "Run one story, and print its trace.") { Source }),
             WithAction(Shrink, new("shrink", "Shorten a story for as long as it fails.")
@@ -98,11 +104,9 @@ internal static class CommandLine
         };
         var minutes = input.GetValue(Minutes);
         var watch = Stopwatch.StartNew();
-        for (var count = 0; HasMore(count); count++)
-        {
-            campaign.Run(input.GetValue(From) + count);
-        }
-
+        campaign.RunAll(
+            Enumerable.InfiniteSequence(input.GetValue(From), 1).TakeWhile((_, n) => HasMore(n)),
+            (int)Math.Clamp(input.GetValue(Workers), 1, Environment.ProcessorCount));
         if (campaign.Failures is [var (seed, finding), ..] && input.GetValue(Runs) > 0)
         {
             ShrinkAndSave(input, simulator, GeneratorOf(input).Generate(seed), finding.Check);

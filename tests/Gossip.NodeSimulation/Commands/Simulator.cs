@@ -12,6 +12,10 @@ internal sealed class Simulator : IDisposable
     /// <summary>A story takes seconds. This ends one in which a thread blocks or spins.</summary>
     private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(10);
 
+    /// <summary>A worker that uses less than this in <see cref="HangTimeout"/> is blocked.
+    /// </summary>
+    private static readonly TimeSpan IdleCpuTime = TimeSpan.FromSeconds(2);
+
     private readonly string _directory =
         Path.Combine(ChooseFileSystem(), $"gossip-simulation-{Path.GetRandomFileName()}");
 
@@ -22,9 +26,8 @@ internal sealed class Simulator : IDisposable
         _worker ??= StartWorker();
         _worker.StandardInput.WriteLine(JsonSerializer.Serialize(StoryFormat.Write(story)));
         string? answer;
-        using (var timeout = new CancellationTokenSource(HangTimeout))
+        using (KillIfHung(_worker))
         {
-            timeout.Token.Register(_worker.Kill);
             answer = _worker.StandardOutput.ReadLine();
         }
 
@@ -48,6 +51,27 @@ internal sealed class Simulator : IDisposable
         if (Directory.Exists(_directory))
         {
             Directory.Delete(_directory, recursive: true);
+        }
+    }
+
+    /// <summary>
+    /// Judges by the CPU time that the worker uses, so that a busy machine fails no story.
+    /// </summary>
+    private static ITimer KillIfHung(Process worker)
+    {
+        var first = worker.TotalProcessorTime;
+        var last = first;
+        return TimeProvider.System.CreateTimer(Check, null, HangTimeout, HangTimeout);
+
+        void Check(object? state)
+        {
+            var used = worker.TotalProcessorTime;
+            if (used - last < IdleCpuTime || used - first > HangTimeout)
+            {
+                worker.Kill();
+            }
+
+            last = used;
         }
     }
 
