@@ -98,6 +98,8 @@ internal sealed class NodeFrame
 
     public HubTopics HubTopics { get; }
 
+    public FeatureRoles Roles { get; } = new();
+
     public CarriedTopics Topics { get; } = new();
 
     public ReplayedLabels Replayed { get; } = new();

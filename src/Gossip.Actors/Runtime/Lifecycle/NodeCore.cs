@@ -188,6 +188,7 @@ internal sealed class NodeCore
             {
                 core = new(system, setup, logger);
                 node = extend(core);
+                core.Frame.Roles.Complete();
             }
 
             await core.Lifecycle.StartAsync(stop).ConfigureAwait(false);
