@@ -7,7 +7,7 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>Lists withdrawn messages, publishes them again, or discards them.</summary>
-    public WithdrawnMessages Withdrawn => new(this, _node.Withdrawals);
+    public WithdrawnMessages Withdrawn => new(this, _features.Withdrawals);
 
     /// <summary>Whether this node doubts its system clock, and how it corrects it.</summary>
     public ClockStatus Clock

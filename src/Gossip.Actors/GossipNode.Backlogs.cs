@@ -9,7 +9,7 @@ public sealed partial class GossipNode
 {
     internal ReaderWatch ReaderWatch => _node.Outputs.ReaderWatch;
 
-    internal BacklogCounter Backlogs => _node.Backlogs;
+    internal BacklogCounter Backlogs => _features.Backlogs;
 
     /// <summary>
     /// Lists the topic actors like <see cref="Actors"/>, and reads the
@@ -21,7 +21,7 @@ public sealed partial class GossipNode
         .. await Task.WhenAll(Actors().Select(async actor => actor with
         {
             Backlog = await MeasureAsync(
-                actor.Topic, $"actor {actor.Name}", _node.TopicActors.OffsetOf(actor),
+                actor.Topic, $"actor {actor.Name}", _features.TopicActors.OffsetOf(actor),
                 cancellationToken).ConfigureAwait(false),
         })).ConfigureAwait(false),
     ];
@@ -60,7 +60,7 @@ public sealed partial class GossipNode
     }
 
     /// <summary>Updates the metrics of the consumers from the store.</summary>
-    internal Task MeasureConsumersAsync() => _services.Meter!.Backlogs.RefreshAsync();
+    internal Task MeasureConsumersAsync() => _features.Metrics.Meter!.Backlogs.RefreshAsync();
 
     private async Task<ImmutableArray<SubscriptionStatus>> WithBacklogsAsync(
         IEnumerable<SubscriptionStatus> subscriptions, CancellationToken stop) =>

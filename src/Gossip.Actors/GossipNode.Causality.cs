@@ -23,7 +23,7 @@ public sealed partial class GossipNode : ICausalityReader
     /// <inheritdoc cref="Runtime.CausalityInquiry.CompareAsync"/>
     internal Task<(CausalOrder Order, string? Reason)> ExplainOrderAsync(
         TopicName topic, string firstId, string secondId, CancellationToken stop) =>
-        _node.Tracing.Causality.CompareAsync(IdOf(topic), firstId, secondId, stop);
+        _features.Tracing.Causality.CompareAsync(IdOf(topic), firstId, secondId, stop);
 
     /// <summary>Finds the clock of a traced entry, or null if this node cannot read it.</summary>
     internal async Task<CausalHistory?> FindClockAsync(EntryRoute route, CancellationToken stop)
@@ -35,7 +35,7 @@ public sealed partial class GossipNode : ICausalityReader
 
         try
         {
-            return await _node.Tracing.Causality.ReadClockAsync(IdOf(route.Topic), slot, stop)
+            return await _features.Tracing.Causality.ReadClockAsync(IdOf(route.Topic), slot, stop)
                 .ConfigureAwait(false);
         }
         catch (GossipException)

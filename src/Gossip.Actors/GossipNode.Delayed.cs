@@ -6,7 +6,7 @@ namespace Gossip.Actors;
 /// <summary>Operations on delayed and recurring messages.</summary>
 public sealed partial class GossipNode
 {
-    internal DelayedMessages DelayedMessages => _services.Delayed;
+    internal DelayedMessages DelayedMessages => _features.Delayed;
 
     /// <summary>
     /// Publishes a message at each time that a cron expression names, until the node stops. Declare

@@ -6,9 +6,9 @@ namespace Gossip.Actors;
 /// <summary>What replicated entities need of their node, beside its public operations.</summary>
 public sealed partial class GossipNode
 {
-    internal Runtime.EntityFaults EntityFaults => _services.EntityFaults;
+    internal Runtime.EntityFaults EntityFaults => _features.Entities.Faults;
 
-    internal CheckpointKeeper Checkpoints => _services.Checkpoints;
+    internal CheckpointKeeper Checkpoints => _features.Entities.Checkpoints;
 
     internal IEnumerable<TopicName> OwnedTopics =>
         _node.Topics.Carried.Select(topic => topic.Name).Where(name => !name.IsPublic);
@@ -19,13 +19,13 @@ public sealed partial class GossipNode
 
     /// <inheritdoc cref="Runtime.OnDemandActors.Add"/>
     internal void NoteOnDemand(TopicName topic, string name, Action stopped) =>
-        _node.Removal.OnDemand.Add(topic, name, stopped);
+        _features.Removal.OnDemand.Add(topic, name, stopped);
 
     /// <inheritdoc cref="Runtime.GrowthWarnings"/>
     internal Task<List<(TopicName? Topic, string Text)>> GrowthWarningsAsync(
         CancellationToken stop) => Runtime.GrowthWarnings.ReadAsync(
         DeletesFrom, _node.StoreAccess, _node.Outputs.Status, _node.Outputs.Watermarks,
-        _node.Topics, _node.Status.Growth, stop);
+        _node.Topics, _features.Growth, stop);
 
     /// <summary>The one owned topic that a name can mean; null if it is public or unclear.
     /// </summary>
@@ -34,7 +34,7 @@ public sealed partial class GossipNode
 
     /// <inheritdoc cref="Runtime.TopicActors.ThrowIfStarting"/>
     internal void ThrowIfActorsAreStarting(TopicName topic) =>
-        _node.TopicActors.ThrowIfStarting(topic);
+        _features.TopicActors.ThrowIfStarting(topic);
 
     /// <summary>Whether a connected or absent peer runs release 0.6.0.</summary>
     internal bool KnowsFormerPeer => _node.Outputs.Facts is var facts

@@ -8,7 +8,7 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed partial class GossipNode
 {
-    internal Erasing Erasing => _services.Erasing;
+    internal Erasing Erasing => _features.Erasing;
 
     /// <summary>
     /// Erases the messages with a partition key in a topic, with their dead letters and those that

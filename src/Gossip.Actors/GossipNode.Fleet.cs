@@ -8,13 +8,13 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>Adds, removes and lists the sites of this hub.</summary>
-    public FleetSites Fleet => new(this, _node.Fleet.Enrolment, _node.Fleet.Figures);
+    public FleetSites Fleet => new(this, _features.Fleet.Enrolment, _features.Fleet.Figures);
 
     internal HubTopics HubTopics => _node.Frame.HubTopics;
 
-    internal SiteRoster SiteRoster => _node.Fleet.Roster;
+    internal SiteRoster SiteRoster => _features.Fleet.Roster;
 
-    internal SiteValueSets SiteValueSets => _node.Fleet.ValueSets;
+    internal SiteValueSets SiteValueSets => _features.Fleet.ValueSets;
 
     /// <inheritdoc cref="HubTopics.Resolve"/>
     internal TopicText Resolve(string topic) => HubTopics.Resolve(topic);
@@ -29,7 +29,7 @@ public sealed partial class GossipNode
 
     private Task CreateFleetTopicAsync(TopicName topic) => ValuesLabel.Of(topic) is { } values
         ? SiteValueSets.CreateAsync(values)
-        : _node.Fleet.Enrolment.CreateCommonTopicAsync(topic.Label);
+        : _features.Fleet.Enrolment.CreateCommonTopicAsync(topic.Label);
 
     private async IAsyncEnumerable<Message<T>> SubscribeWhenReceivedAsync<T>(
         string topic, SubscribeOptions? options, [EnumeratorCancellation] CancellationToken stop)

@@ -30,7 +30,7 @@ public sealed partial class GossipNode
     {
         var joined = JoinedTopic(topic);
         var leaving = Seats?.Topics.LeaveAsync(joined, force, cancellationToken)
-            ?? _node.Removal.Leaving.LeaveAsync(joined, force, cancellationToken);
+            ?? _features.Removal.Leaving.LeaveAsync(joined, force, cancellationToken);
         return await FinishAsync().AbandonOn(cancellationToken).ConfigureAwait(false);
 
         async Task<TopicRemoval> FinishAsync()
@@ -59,7 +59,7 @@ public sealed partial class GossipNode
     /// </exception>
     public async Task<TopicRemoval> PurgeTopicAsync(
         string topic, bool force = false, CancellationToken cancellationToken = default) =>
-        await _node.Removal.Purge.PurgeAsync(JoinedTopic(topic), force, cancellationToken)
+        await _features.Removal.Purge.PurgeAsync(JoinedTopic(topic), force, cancellationToken)
             .AbandonOn(cancellationToken).ConfigureAwait(false);
 
     /// <summary>

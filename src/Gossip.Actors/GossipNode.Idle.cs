@@ -5,7 +5,7 @@ namespace Gossip.Actors;
 /// <summary>Waiting until all work is done, for tests and short jobs.</summary>
 public sealed partial class GossipNode
 {
-    internal IdleWait Idle => _services.Idle;
+    internal IdleWait Idle => _features.Idle;
 
     /// <summary>
     /// Calls <see cref="WaitUntilIdleAsync(TimeSpan, CancellationToken)"/> with 30 seconds.

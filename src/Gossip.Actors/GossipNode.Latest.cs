@@ -7,9 +7,9 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>The latest-value topics of this node, by name.</summary>
-    internal IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
+    internal IReadOnlyList<LatestStatus> LatestTopics => _features.Latest.Statuses;
 
-    internal LatestTopics Latest => _node.Latest;
+    internal LatestTopics Latest => _features.Latest;
 
     /// <summary>
     /// Returns the newest value of each key in a topic. From now on, also after a restart, this

@@ -4,5 +4,5 @@ namespace Gossip.Actors;
 
 public sealed partial class GossipNode
 {
-    internal MqttHooks Mqtt => _services.Mqtt;
+    internal MqttHooks Mqtt => _features.Mqtt;
 }

@@ -5,7 +5,7 @@ namespace Gossip.Actors;
 /// <summary>Request and reply.</summary>
 public sealed partial class GossipNode : IGossipRequester
 {
-    internal RequestService Requests => _services.Requests;
+    internal RequestService Requests => _features.Requests;
 
     internal Storage.DeferredJoins DeferredJoins => _node.Frame.DeferredJoins;
 

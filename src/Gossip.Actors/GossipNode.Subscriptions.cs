@@ -117,7 +117,7 @@ public sealed partial class GossipNode
 
         // Retention holds are stored like subscriptions, but nobody reads them.
         all.RemoveAll(s => RetentionHolds.IsAnyHold(s.Name));
-        return _services.Meter!.Consumers.Update(
+        return _features.Metrics.Meter!.Consumers.Update(
             await WithBacklogsAsync(all, cancellationToken).ConfigureAwait(false));
     }
 

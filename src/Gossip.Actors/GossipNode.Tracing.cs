@@ -21,7 +21,7 @@ public sealed partial class GossipNode
     /// </exception>
     internal Task<EntryRoute> TraceAsync(
         string entry, TopicName? topic, CancellationToken stop = default) =>
-        _node.Tracing.Inquiry.TraceAsync(entry, RefOf(topic), stop);
+        _features.Tracing.Inquiry.TraceAsync(entry, RefOf(topic), stop);
 
     /// <summary>Finds out why a node lacks an entry, by asking it, or its peers.</summary>
     /// <param name="entry">As for <see cref="TraceAsync"/>.</param>
@@ -31,7 +31,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">As for <see cref="TraceAsync"/>.</exception>
     public Task<EntryDiagnosis> DiagnoseAsync(
         string entry, Did node, TopicName? topic, CancellationToken stop = default) =>
-        _node.Tracing.Inquiry.DiagnoseAsync(entry, node, RefOf(topic), stop);
+        _features.Tracing.Inquiry.DiagnoseAsync(entry, node, RefOf(topic), stop);
 
     /// <summary>
     /// Lists the entries that this node holds and another lacks, by log, and why it lacks the first
@@ -40,7 +40,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     internal Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
         Did node, TopicName? topic, CancellationToken stop = default) =>
-        new MissingEntrySearch(_node.Tracing.Inquiry, _node.Topics, _node.Outputs.Status)
+        new MissingEntrySearch(_features.Tracing.Inquiry, _node.Topics, _node.Outputs.Status)
             .RunAsync(node, RefOf(topic), stop);
 
     /// <summary>
@@ -48,12 +48,12 @@ public sealed partial class GossipNode
     /// with it now.
     /// </summary>
     /// <exception cref="GossipException">stopped.</exception>
-    internal Task MendAsync(
-        Did node, CancellationToken stop = default) => _node.Tracing.Inquiry.MendAsync(node, stop);
+    internal Task MendAsync(Did node, CancellationToken stop = default) =>
+        _features.Tracing.Inquiry.MendAsync(node, stop);
 
     /// <inheritdoc cref="EntryDiagnosis.Warnings"/>
     internal ImmutableArray<string> WarningsAbout(Did node) =>
-        _node.Tracing.Inquiry.WarningsAbout(node);
+        _features.Tracing.Inquiry.WarningsAbout(node);
 
     private TopicRef? RefOf(TopicName? topic) =>
         topic is { } name ? new(IdOf(name), name) : null;

@@ -9,7 +9,7 @@ public sealed partial class GossipNode
 {
     /// <summary>Source of trust scores, from any viewpoint; also signals changes.</summary>
     /// <exception cref="GossipException">trust-off, trust-not-carried.</exception>
-    public ITrustSource Trust => _node.Trust.Source;
+    public ITrustSource Trust => _features.Trust.Source;
 
     /// <summary>
     /// Publishes a signed attestation of how far this node trusts another: 1 is fully. It replaces
@@ -23,7 +23,7 @@ public sealed partial class GossipNode
     public Task<TrustEdge> AttestAsync(
         Did subject, double weight, string note, CancellationToken stop = default) =>
         TrustWeight.TryOf(weight, out var exact) && !exact.IsWithdrawn
-            ? _node.Trust.SayAsync(subject, exact, note, stop).AbandonOn(stop)
+            ? _features.Trust.SayAsync(subject, exact, note, stop).AbandonOn(stop)
             : throw new GossipException(
                 "attestation-weight",
                 FormattableString.Invariant(
@@ -35,7 +35,7 @@ public sealed partial class GossipNode
     /// attestation-unknown, attestation-of-self, trust-off, store-…, stopped.
     /// </exception>
     public Task<TrustEdge> RevokeAttestationAsync(Did subject, CancellationToken stop = default) =>
-        _node.Trust.SayAsync(subject, TrustWeight.Withdrawn, "", stop).AbandonOn(stop);
+        _features.Trust.SayAsync(subject, TrustWeight.Withdrawn, "", stop).AbandonOn(stop);
 
     /// <summary>Returns how far a viewpoint trusts a subject, with the edges used.</summary>
     /// <exception cref="GossipException">trust-off, trust-not-carried, stopped.</exception>

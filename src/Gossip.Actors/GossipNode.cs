@@ -27,12 +27,12 @@ public sealed partial class GossipNode : IAsyncDisposable
     private const string LogName = "Gossip";
 
     private readonly NodeCore _node;
-    private readonly NodeServices _services;
+    private readonly NodeFeatures _features;
 
     private GossipNode(NodeCore node)
     {
         _node = node;
-        _services = new(this, node);
+        _features = new(this, node);
     }
 
     /// <summary>
@@ -42,7 +42,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     public ActorSystem System => _node.Frame.System;
 
     /// <summary>Consumer groups, which share a topic's messages among several nodes.</summary>
-    public ConsumerGroups Groups => _services.Groups;
+    public ConsumerGroups Groups => _features.ConsumerGroups;
 
     /// <summary>The parent of the node's actors.</summary>
     internal IActorRef Supervisor => _node.Actors.Supervisor;
@@ -53,11 +53,11 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     internal HandlerTimeLimits HandlerTimeLimits => _node.HandlerTimeLimits;
 
-    /// <inheritdoc cref="NodeCore.Seats"/>
-    internal SeatUpkeep? Seats => _node.Seats;
+    /// <inheritdoc cref="NodeFeatures.Seats"/>
+    internal SeatUpkeep? Seats => _features.Seats;
 
-    /// <inheritdoc cref="NodeCore.Viewer"/>
-    internal DatabaseViewer? Viewer => _node.Viewer;
+    /// <inheritdoc cref="NodeFeatures.Viewer"/>
+    internal DatabaseViewer? Viewer => _features.Viewer;
 
     /// <inheritdoc cref="OutgoingPipeline.Order"/>
     internal KeyOrder? KeyOrder => _node.Messaging.Outgoing.Order;
@@ -208,7 +208,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         DurableFeature.TopicActors.ThrowIfInMemory(actor.Topic.Value);
         Replayed.Add(actor.Topic.Value);
         await JoinByNameAsync(actor.Topic, stop).ConfigureAwait(false);
-        return await _node.TopicActors.AttachAsync(actor, stop).ConfigureAwait(false);
+        return await _features.TopicActors.AttachAsync(actor, stop).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -239,7 +239,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         DurableFeature.TopicActors.ThrowIfInMemory(topic);
         Replayed.Add(topic);
         var joined = await UseAsync(topic, stop).ConfigureAwait(false);
-        return await _node.TopicActors
+        return await _features.TopicActors
             .AttachAsync(new(joined, name, create) { Options = options, Traits = traits }, stop)
             .ConfigureAwait(false);
     }
@@ -254,17 +254,17 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <exception cref="GossipException">actor-unknown, actor-parked, store-…, stopped.</exception>
     public Task WaitForActorAsync(
         string name, PublishReceipt receipt, CancellationToken cancellationToken = default) =>
-        _node.TopicActors.WaitAsync(name, receipt, cancellationToken);
+        _features.TopicActors.WaitAsync(name, receipt, cancellationToken);
 
     /// <summary>
     /// Logs a warning for each topic actor that stored something in an earlier run and has not been
     /// attached in this one, for example because it was renamed. The node does this by itself a
     /// minute after its start; call this method to do it as soon as all actors are attached.
     /// </summary>
-    internal void ReportAbsentActors() => _node.TopicActors.Stored.ReportAbsent();
+    internal void ReportAbsentActors() => _features.TopicActors.Stored.ReportAbsent();
 
     /// <summary>The topic actors that run here, by topic and name.</summary>
-    public ImmutableArray<TopicActorStatus> Actors() => _node.TopicActors.All;
+    public ImmutableArray<TopicActorStatus> Actors() => _features.TopicActors.All;
 
     /// <summary>
     /// Resumes a parked topic actor, which tries its entry again or skips it for good. A
@@ -276,7 +276,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </exception>
     public Task ResumeActorAsync(
         TopicName topic, string name, bool skip, CancellationToken stop = default) =>
-        _node.TopicActors.ResumeAsync(topic, name, skip, stop);
+        _features.TopicActors.ResumeAsync(topic, name, skip, stop);
 
     /// <summary>
     /// Returns this node's events from the first read on: entries created and received, peers added
@@ -336,7 +336,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     internal TopicStatusReader TopicStatusReader => _node.Status.Topics;
 
     /// <summary>Updates the metrics of the topics from the store.</summary>
-    internal Task MeasureTopicsAsync() => _services.Meter!.Topics.RefreshAsync();
+    internal Task MeasureTopicsAsync() => _features.Metrics.Meter!.Topics.RefreshAsync();
 
     /// <summary>
     /// How a topic's entries travel between this node and each peer that carries it; up to a second

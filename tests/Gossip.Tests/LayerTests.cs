@@ -113,7 +113,7 @@ public sealed partial class LayerTests
 
     [Fact]
     public void NodeCore_is_no_service_locator() => Assert.Equal(
-        ["GossipNode", "NodeCore", "NodeServices"],
+        ["GossipNode", "NodeCore", "NodeFeatures"],
         Uses.Where(use => use.To.Type == "NodeCore").Select(use => use.From.Type)
             .Order(StringComparer.Ordinal));
 

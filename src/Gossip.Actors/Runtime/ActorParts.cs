@@ -32,15 +32,11 @@ internal sealed record ActorParts
 
     public required IEntryQueries Queries { get; init; }
 
-    public required TrustService Trust { get; init; }
-
     public required DamagedEntries Damaged { get; init; }
 
     public required RollbackWatch Rollbacks { get; init; }
 
     public required ReplayCheck Replays { get; init; }
-
-    public required GroupParts Groups { get; init; }
 
     /// <summary>Returns the addresses that were found by other means than the options.</summary>
     public required Func<IEnumerable<string>> Discovered { get; init; }
@@ -49,9 +45,7 @@ internal sealed record ActorParts
     public Func<Did, GossipMessage.PolicyOffer, Task<bool>> JoinOffered { get; init; } =
         (_, _) => Task.FromResult(false);
 
-    /// <summary>Is awaited before retention deletes entries of a topic.</summary>
-    public required Func<TopicId, Task> BeforeTrim { get; init; }
+    public IReadOnlyList<ITopicConsumer> Consumers { get; init; } = [];
 
-    /// <inheritdoc cref="Signal.StorageMeasured.ActorPosition"/>
-    public Func<TopicId, long?> ActorPosition { get; init; } = _ => null;
+    public IReadOnlyList<IFeatureMachine> FeatureMachines { get; init; } = [];
 }

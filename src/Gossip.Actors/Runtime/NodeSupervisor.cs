@@ -18,10 +18,10 @@ namespace Gossip.Actors.Runtime;
 /// peer-exchange   PeerExchangeActor   PeerExchange
 /// scores          ReputationActor     Reputation
 /// retention       RetentionActor      Retention
-/// groups          ConsumerGroupsActor GroupCoordinator
 /// jobs/NAME       JobActor                             one for each background job
 /// </code>
-/// A child that fails is restarted, except for a session, whose peer connects again.
+/// A feature can add a child as an <see cref="IFeatureMachine"/>. A child that fails is restarted,
+/// except for a session, whose peer connects again.
 /// </summary>
 internal sealed class NodeSupervisor : ReceiveActor
 {
@@ -51,8 +51,7 @@ internal sealed class NodeSupervisor : ReceiveActor
             MachineId.PeerExchange => PeerExchange(machine),
             MachineId.Reputation => Scores(machine),
             MachineId.Retention => Retention(machine),
-            MachineId.Groups => Groups(machine),
-            _ => throw new InvariantException($"no actor runs {machine.Id}"),
+            _ => OfFeature(machine),
         }));
 
         Start(DeadLetters());
@@ -108,11 +107,13 @@ internal sealed class NodeSupervisor : ReceiveActor
         new("retention", MachineProps.Of<RetentionActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Store,
             _parts.Outputs.Facts, _parts.Outputs.Holds, _parts.Outputs.ReplayHolds,
-            _parts.Connections.Ages, _parts.BeforeTrim, _parts.ActorPosition, _parts.Replays)));
+            _parts.Connections.Ages, _parts.Consumers, _parts.Replays)));
 
-    private Child Groups(SupervisedMachine machine) =>
-        new("groups", MachineProps.Of<ConsumerGroupsActor>(() => new(
-            machine, _parts.Node, _parts.Effects, _parts.Signer, _parts.Topics, _parts.Groups)));
+    private Child OfFeature(SupervisedMachine machine)
+    {
+        var feature = _parts.FeatureMachines.Single(feature => feature.Id == machine.Id);
+        return new(feature.ActorName, feature.CreateProps(machine));
+    }
 
     private Child DeadLetters() => new(
         "dead-letters", ActorProps.Of<DeadLetterListener>(() => new(_parts.Effects.Undeliverable)));

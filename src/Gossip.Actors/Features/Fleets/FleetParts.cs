@@ -1,7 +1,7 @@
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The parts of a node that serve a hub or one of its sites.</summary>
-internal sealed class FleetParts
+internal sealed class FleetParts : IStatusSource
 {
     public FleetParts(
         NodeFrame frame, AdministrationParts administration, LatestTopics latest,
@@ -25,6 +25,7 @@ internal sealed class FleetParts
 
         var problems =
             new FleetProblems(node, topics, hub, Roster, facts, frame.Outputs.PeerProblems);
+        frame.Roles.Add<IStatusSource>(this);
         frame.Problems.AddSource(problems.FindProblems);
         frame.Problems.AddSource(sharedKeys.FindProblems);
         frame.Lifecycle.OnStart(StartStage.Peers, () => ValueSets.Start(frame.Jobs));
@@ -43,4 +44,6 @@ internal sealed class FleetParts
     public SiteFigures Figures { get; }
 
     public UnsentMessages Unsent { get; }
+
+    public NodeStatus AddTo(NodeStatus status) => status with { Unsent = Unsent.Current };
 }

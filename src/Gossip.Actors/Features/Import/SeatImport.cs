@@ -12,7 +12,7 @@ namespace Gossip.Actors.Runtime;
 /// Imports the seats of the releases 0.5.0 and 0.6.0 into the shared store. Any instance does any
 /// step, and every step can be repeated. See docs/internals/one-store.md. Thread-safe.
 /// </summary>
-internal sealed class SeatImport
+internal sealed class SeatImport : ITopicPreparation
 {
     /// <summary>Begins the key in the own <c>meta</c> that says that a topic was inherited.
     /// </summary>
@@ -64,15 +64,16 @@ internal sealed class SeatImport
         _frame.Facts.Seats is { } view ? view.Away.Where(view.List.IsOld) : [];
 
     /// <summary>Returns null unless the node uses a shared store in PostgreSQL.</summary>
-    public static SeatImport? Build(NodeFrame frame, SeatLease lease, SeatCatchUp catchUp)
+    public static void AddTo(NodeFrame frame, SeatLease lease, SeatCatchUp catchUp)
     {
         if (frame.Storage.Features.Database is not SharedStore store
             || lease.Registry is not PostgresSeatRegistry registry)
         {
-            return null;
+            return;
         }
 
         var import = new SeatImport(frame, lease, store, registry.Database, registry.User);
+        frame.Roles.Add<ITopicPreparation>(import);
         catchUp.WaitForImport = import.WaitForAbsentSeatsAsync;
         frame.Lifecycle.OnStart(StartStage.Store, import.BeginAsync);
         frame.Lifecycle.OnStart(StartStage.CatchUp, () => frame.Jobs.Start(new(
@@ -88,12 +89,11 @@ internal sealed class SeatImport
             import._turns.Dispose();
             return Task.CompletedTask;
         });
-        return import;
     }
 
     /// <summary>Completes a topic that has just started, before anything reads it.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task PrepareAsync(TopicRef topic)
+    public async Task OnStartedAsync(TopicRef topic)
     {
         if (topic.Name.IsInMemory || Old is [])
         {

@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class SeatCatchUp(
     NodeContext node, SeatLease lease, SeatGroups groups, NodeFacts facts, MachineCalls calls,
     CarriedTopics topics, TopicConditions conditions)
-    : ISeatCatchUp
+    : ISeatCatchUp, ITopicPreparation
 {
     /// <summary>The job catches up once a second for a step that waits.</summary>
     private static readonly TimeSpan CurrentFor = 2 * SeatLease.RenewalInterval;
@@ -36,26 +36,33 @@ internal sealed class SeatCatchUp(
         var (node, topics) = (frame.Node, frame.Topics);
         var store = (SharedStore)frame.Storage.Features.Database!;
         var groups = new SeatGroups(node, store, topics, frame.Router, frame.Outputs.Calls);
-        return new(node, lease, groups, frame.Facts, frame.Calls, topics, conditions);
+        var catchUp =
+            new SeatCatchUp(node, lease, groups, frame.Facts, frame.Calls, topics, conditions);
+        frame.Roles.Add<ITopicPreparation>(catchUp);
+        return catchUp;
     }
 
     public bool Covers(TopicId topic) => _followed.ContainsKey(topic);
 
-    /// <summary>Starts a topic, and then its first catch-up.</summary>
-    public async Task AddAsync(TopicRef topic, Func<Task> start)
+    public void CheckJoin(TopicName topic) => SeatLease.ThrowIfOwned(topic);
+
+    public void OnStarting(TopicRef topic)
     {
-        var isShared = node.Options.ScopeOf(topic.Name) != TopicScope.Region
-            || node.Options.Region is not null;
-        if (topic.Name is not { IsPublic: true, IsInMemory: false } || !isShared)
+        if (IsShared(topic.Name))
         {
-            await start().ConfigureAwait(false);
-            return;
+            SetStage(_followed[topic.Id] = new(topic), SeatStage.Asking);
+        }
+    }
+
+    /// <summary>Begins the topic's first catch-up.</summary>
+    public Task OnStartedAsync(TopicRef topic)
+    {
+        if (IsShared(topic.Name))
+        {
+            Open(_followed[topic.Id]);
         }
 
-        var followed = _followed[topic.Id] = new(topic);
-        SetStage(followed, SeatStage.Asking);
-        await start().ConfigureAwait(false);
-        Open(followed);
+        return Task.CompletedTask;
     }
 
     /// <param name="jobs">The node's jobs.</param>
@@ -244,6 +251,9 @@ internal sealed class SeatCatchUp(
     }
 
     private sealed record Success(TimeSpan AskedAt, TimeSpan EndedAt);
+
+    private bool IsShared(TopicName topic) => topic is { IsPublic: true, IsInMemory: false }
+        && (node.Options.ScopeOf(topic) != TopicScope.Region || node.Options.Region is not null);
 
     private sealed class Followed(TopicRef topic)
     {

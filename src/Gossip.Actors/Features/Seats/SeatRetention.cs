@@ -12,6 +12,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class SeatRetention(
     NodeContext node, SharedStore store, NodeFacts facts, CarriedTopics topics, SharedHolds shared,
     SeatUsage usage, SeatReleases releases, SubscriptionReaders readers)
+    : IHandoverPart
 #pragma warning restore CA1001
 {
     private const string JobName = "shared-retention";
@@ -60,7 +61,7 @@ internal sealed class SeatRetention(
         };
         frame.Problems.AddSource(() => retention._overrides.Problems);
         frame.StartJobAt(StartStage.Intake, retention.Job);
-        frame.Lifecycle.OnStop(StopStage.Handover, stop => stop.WaitAsync(retention.FinishAsync()));
+        frame.Roles.Add<IHandoverPart>(retention);
     }
 
     private Job Job => new(
@@ -93,7 +94,7 @@ internal sealed class SeatRetention(
     }
 
     /// <summary>A job can end before the next pass has recorded that it only publishes.</summary>
-    private async Task FinishAsync()
+    public async Task FinishAsync()
     {
         try
         {

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>The topic actors that this node runs.</summary>
 internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? records = null)
-    : IDisposable
+    : ITopicConsumer, IStatusSource, IDisposable
 {
     private readonly ConcurrentDictionary<(TopicName, string), TopicActorProgress> _attached =
         new();
@@ -28,6 +28,8 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
             .ThenBy(s => s.Name, StringComparer.Ordinal),
     ];
 
+    IEnumerable<TopicActorStatus> ITopicConsumer.Actors => All;
+
     public static TopicActors Build(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
         TopicConditions conditions)
@@ -45,6 +47,8 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
             outputs.ReplayHolds, outputs.Events, host, messaging.Types,
             new StoredActorNames(node, frame.Storage.Store), persistence);
         var actors = new TopicActors(parts, ProgressRecords.Build(frame));
+        frame.Roles.Add<ITopicConsumer>(actors);
+        frame.Roles.Add<IStatusSource>(actors);
         frame.Problems.AddSource(actors.FindProblems);
         lifecycle.OnStart(StartStage.Services, _ => actors.Stored.BeginAsync(node.Stopping));
         lifecycle.OnStop(StopStage.Handlers, async stop =>
@@ -70,6 +74,11 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
     /// <summary>Whether a topic has an actor, or had one in the last run.</summary>
     public bool AreIn(TopicName topic) =>
         _attached.Keys.Any(actor => actor.Item1 == topic) || Stored.AreIn(topic);
+
+    bool ITopicConsumer.Replays(TopicName topic) => AreIn(topic);
+
+    NodeStatus IStatusSource.AddTo(NodeStatus status) =>
+        status with { AbsentActors = [.. Stored.Absent] };
 
     /// <exception cref="GossipException">
     /// actor-name, actor-exists, options-invalid, store-…, stopped.

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Trust;
@@ -13,6 +12,7 @@ internal sealed class TrustService(
     NodeContext node, StoreAccess storage, EventStreams events, NodeFacts facts,
     NodeReadModel readModel, DeliveryWatermarks watermarks, CarriedTopics carried,
     Publisher publisher, TopicAdministration administration, ITrustSource? own)
+    : ITopicPreparation, IStatusSource
 {
     private static readonly TopicId Id = TopicId.OfPublic(SystemTopic.Trust);
 
@@ -29,15 +29,25 @@ internal sealed class TrustService(
     private volatile Task _life = Task.CompletedTask;
     private volatile Task _gates = Task.CompletedTask;
 
-    /// <summary>Topics to carry from the start.</summary>
-    public IEnumerable<TopicRef> Topics => Mode == TrustMode.On ? [SystemTopic.Trust] : [];
+    public IEnumerable<TopicRef> OwnTopics => Mode == TrustMode.On ? [SystemTopic.Trust] : [];
 
     /// <summary>The application's source of scores, or the trust graph.</summary>
     /// <exception cref="GossipException">trust-off, trust-not-carried.</exception>
     public ITrustSource Source => own ?? Feed;
 
-    public ImmutableSortedDictionary<string, long> Counters =>
-        _feed?.Counters ?? ImmutableSortedDictionary<string, long>.Empty;
+    public IEnumerable<KeyValuePair<string, long>> Counters => _feed is null ? [] : _feed.Counters;
+
+    public Job GraphJob => new("trust-graph", "The node cannot read attestations", ReadGraphAsync)
+    {
+        RetryDelay = node.Options.Times.ActorRetry,
+    };
+
+    private Job GatesJob => new(
+        "trust-gates", "The node cannot manage the invitations of trust-gated topics",
+        KeepGatesAsync)
+    {
+        RetryDelay = node.Options.Times.ActorRetry,
+    };
 
     private TrustMode Mode => node.Options.Trust.Enabled;
 
@@ -54,18 +64,18 @@ internal sealed class TrustService(
     }
 
     /// <summary>Starts the trust graph when the topic of attestations is joined.</summary>
-    public void Notice(TopicName joined)
+    public Task OnStartedAsync(TopicRef topic)
     {
-        if (joined != SystemTopic.Trust || Mode == TrustMode.Off)
+        if (topic.Name == SystemTopic.Trust && Mode != TrustMode.Off)
         {
-            return;
+            var feed = new TrustGraphReader(node, storage, events, readModel, watermarks, Id);
+            if (Interlocked.CompareExchange(ref _feed, feed, null) is null)
+            {
+                _joined.SetResult(feed);
+            }
         }
 
-        var feed = new TrustGraphReader(node, storage, events, readModel, watermarks, Id);
-        if (Interlocked.CompareExchange(ref _feed, feed, null) is null)
-        {
-            _joined.SetResult(feed);
-        }
+        return Task.CompletedTask;
     }
 
     /// <summary>
@@ -110,12 +120,16 @@ internal sealed class TrustService(
         var trust = new TrustService(
             frame.Node, frame.Storage, frame.Outputs.Events, frame.Facts, frame.Outputs.Status,
             frame.Watermarks, frame.Topics, publisher, topics, own);
+        frame.Roles.Add<ITopicPreparation>(trust);
+        frame.Roles.Add<IStatusSource>(trust);
+        frame.Jobs.Start(trust.GraphJob);
+        frame.StartJobAt(StartStage.Peers, trust.GatesJob);
         frame.Lifecycle.OnStop(StopStage.Handlers, _ => trust.StopAsync());
         return trust;
     }
 
     /// <summary>Reads attestations into the graph, once their topic is joined.</summary>
-    public Task ReadGraphAsync(CancellationToken stop) => _life = UntilStopAsync(
+    private Task ReadGraphAsync(CancellationToken stop) => _life = UntilStopAsync(
         async ended =>
         {
             var feed = await _joined.Task.WaitAsync(ended).ConfigureAwait(false);
@@ -127,7 +141,7 @@ internal sealed class TrustService(
     /// Manages the members of trust-gated topics, once there are any and a source of trust scores
     /// is available.
     /// </summary>
-    public Task KeepGatesAsync(CancellationToken stop) =>
+    private Task KeepGatesAsync(CancellationToken stop) =>
         _gates = UntilStopAsync(RunGatesAsync, stop);
 
     /// <summary>Ends the background work, which must not publish while the node stops.</summary>

@@ -12,6 +12,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class NodeWithdrawals(
     NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics, NodeFacts facts,
     IWithdrawalHost host)
+    : ITopicConsumer
 {
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(1);
 
@@ -20,13 +21,14 @@ internal sealed class NodeWithdrawals(
     public IWithdrawalHost Host => host;
 
     public static NodeWithdrawals Build(
-        NodeFrame frame, MessagingParts messaging, Func<TopicId, TimeSpan?> keepDeletions)
+        NodeFrame frame, MessagingParts messaging, LatestTopics latest)
     {
         var host = new WithdrawalHost(
             frame.Node, frame.Facts, messaging.Ids, messaging.Publisher, frame.Router,
-            keepDeletions);
+            topic => latest.Find(topic)?.Compactor.Options.KeepDeletions);
         var withdrawals = new NodeWithdrawals(
             frame.Node, frame.Jobs, frame.Storage, frame.Topics, frame.Facts, host);
+        frame.Roles.Add<ITopicConsumer>(withdrawals);
         frame.Problems.AddSource(withdrawals.FindProblems);
 
         // The stage precedes all connections, so the forks in the store count as old.

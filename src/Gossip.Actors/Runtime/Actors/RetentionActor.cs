@@ -7,14 +7,13 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Limits what is stored, <c>/user/gossip/retention</c>. It runs <see cref="Retention"/>, which
-/// decides which entries can be deleted. It measures the topics for it, and waits for
-/// <c>beforeTrim</c>, in which topic actors save their state, before it tells a topic to delete.
+/// decides which entries can be deleted. It measures the topics for it, and lets the consumers
+/// save their state before it tells a topic to delete.
 /// </summary>
 internal sealed class RetentionActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, CarriedTopics topics,
     IEntryStore store, NodeFacts facts, RetentionHolds holds, ReplayHolds replayHolds,
-    AgeReports ages, Func<TopicId, Task> beforeTrim, Func<TopicId, long?> actorPosition,
-    ReplayCheck replays)
+    AgeReports ages, IReadOnlyList<ITopicConsumer> consumers, ReplayCheck replays)
     : RestartingActor(machine, node, effects)
 {
     private readonly QuotaAlarm _quotas = new(node, effects.Reports);
@@ -68,7 +67,7 @@ internal sealed class RetentionActor(
             measured = measured with
             {
                 IsFirstCopy = isFirstCopy,
-                ActorPosition = actorPosition(measure.Topic),
+                ActorPosition = consumers.Min(consumer => consumer.LowestPositionIn(measure.Topic)),
             };
             measured = await replayHolds.ApplyAsync(measured, store, Node.Stopping)
                 .ConfigureAwait(false);
@@ -116,7 +115,7 @@ internal sealed class RetentionActor(
 
     private async Task TrimAsync(Signal.Trim trim)
     {
-        await beforeTrim(trim.Topic).ConfigureAwait(false);
+        await SaveAsync(trim.Topic).ConfigureAwait(false);
         var floors = await ClipAsync(trim.Topic, trim.Floors).ConfigureAwait(false);
         Node.Stopping.ThrowIfCancellationRequested();
         if (!floors.IsEmpty)
@@ -125,13 +124,16 @@ internal sealed class RetentionActor(
         }
     }
 
+    private Task SaveAsync(TopicId topic) =>
+        Task.WhenAll(consumers.Select(consumer => consumer.SaveAsync(topic)));
+
     private Task<ImmutableArray<Dot>> ClipAsync(TopicId topic, ImmutableArray<Dot> floors) =>
         holds.Shared?.ClipAsync(topic, floors, Node.Stopping) ?? Task.FromResult(floors);
 
     /// <summary>Publishes that arrive during a step are stored before the next one.</summary>
     private async Task TrimInStepsAsync(Signal.Trim trim)
     {
-        await beforeTrim(trim.Topic).ConfigureAwait(false);
+        await SaveAsync(trim.Topic).ConfigureAwait(false);
         try
         {
             foreach (var step in trim.Steps)

@@ -9,17 +9,13 @@ internal sealed class AdministrationParts
 {
     public AdministrationParts(
         NodeFrame frame, TopicConditions conditions, Publisher publisher, ISigner signer,
-        PendingKeyFile? nextKey, Action<TopicName>? checkJoin,
-        Func<TopicRef, TopicOrigin, Task> startTopic)
+        PendingKeyFile? nextKey, Func<TopicRef, TopicOrigin, Task> startTopic)
     {
         var (node, topics) = (frame.Node, frame.Topics);
         Forgotten = new(node, topics, frame.Facts);
         Topics = new(
             node, frame.Jobs, frame.Storage, topics, conditions, publisher, signer, Forgotten,
-            startTopic)
-        {
-            CheckJoin = checkJoin,
-        };
+            frame.Roles.Of<ITopicPreparation>(), startTopic);
         KeyRotation = new(
             node, nextKey, frame.Files, topics, publisher, frame.Calls, frame.Effects.Reports,
             frame.Outputs.Status);

@@ -13,7 +13,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class TopicAdministration(
     NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics,
     TopicConditions conditions, Publisher publisher, ISigner signer, ForgottenTopics forgotten,
-    Func<TopicRef, TopicOrigin, Task> startTopic)
+    IReadOnlyList<ITopicPreparation> features, Func<TopicRef, TopicOrigin, Task> startTopic)
 {
     private const int TopicsAtOnce = 256;
 
@@ -24,9 +24,6 @@ internal sealed class TopicAdministration(
 
     /// <summary>The offered topics whose join is being repeated.</summary>
     private readonly ConcurrentDictionary<TopicId, bool> _retried = new();
-
-    /// <summary>Runs before a new topic is stored, and can refuse it.</summary>
-    public Action<TopicName>? CheckJoin { get; init; }
 
     /// <summary>Joins a topic; true when it is new here.</summary>
     /// <exception cref="ArgumentException">It is a pattern.</exception>
@@ -335,7 +332,11 @@ internal sealed class TopicAdministration(
         TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
     {
         ThrowIfFull(topic);
-        CheckJoin?.Invoke(topic.Name);
+        foreach (var feature in features)
+        {
+            feature.CheckJoin(topic.Name);
+        }
+
         return await AddAsync(topic, first, origin, stop).ConfigureAwait(false);
     }
 

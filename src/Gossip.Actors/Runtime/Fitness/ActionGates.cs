@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class ActionGates(
     NodeContext node, CarriedTopics topics, NodeFacts facts, TopicFaults faults,
     TopicConditions conditions, RollbackWatch rollbacks, ConnectionTable connections,
-    SignalRouter router, MachineCalls calls)
+    SignalRouter router, MachineCalls calls, IReadOnlyList<ITopicConsumer> consumers)
 {
     /// <summary>The shortest time between two requests for a comparison with one member.</summary>
     private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(1);
@@ -19,10 +19,6 @@ internal sealed class ActionGates(
     private readonly ConcurrentDictionary<TopicId, Tracked> _tracked = new();
     private readonly Lock _gate = new();
     private readonly Dictionary<Did, (Task Round, TimeSpan At)> _comparisons = [];
-
-    /// <summary>Whether a fork has withdrawn writes of a topic whose copies have not arrived.
-    /// </summary>
-    public required Func<TopicId, bool> AwaitsCopies { get; init; }
 
     /// <summary>Null unless the node has a seat in a shared database.</summary>
     public required ISeatCatchUp? Seats { get; init; }
@@ -34,14 +30,13 @@ internal sealed class ActionGates(
     private TimeSpan AskInterval => ActionGate.IdleTime + node.Options.Retention.SweepInterval;
 
     public static ActionGates Build(
-        NodeFrame frame, TopicConditions conditions, ISeatCatchUp? seats,
-        Func<TopicId, bool> awaitsCopies)
+        NodeFrame frame, TopicConditions conditions, ISeatCatchUp? seats)
     {
         var gates = new ActionGates(
             frame.Node, frame.Topics, frame.Facts, frame.Outputs.Faults, conditions,
-            frame.Rollbacks, frame.Connections, frame.Router, frame.Calls)
+            frame.Rollbacks, frame.Connections, frame.Router, frame.Calls,
+            frame.Roles.Of<ITopicConsumer>())
         {
-            AwaitsCopies = awaitsCopies,
             Seats = seats,
         };
         frame.Problems.AddSource(gates.FindProblems);
@@ -156,7 +151,7 @@ internal sealed class ActionGates(
             StoreFailedAt = clock.Reading.Elapsed - faults.MeasureSinceFailure(topic),
             IsStoreFailing = faults.Of(topic) is not null,
             IsReceiving = isReceiving,
-            AwaitsCopies = AwaitsCopies(topic),
+            AwaitsCopies = consumers.Any(consumer => consumer.AwaitsCopies(topic)),
         };
 
         bool IsAwaited(Did member) => writers.Allow(member) && !facts.IsReadDirectly(member, topic)

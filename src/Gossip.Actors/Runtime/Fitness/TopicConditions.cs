@@ -76,8 +76,7 @@ internal sealed class TopicConditions(
     public required StoreAccess WaitingStore { private get; init; }
 
     public static TopicConditions Build(
-        NodeFrame frame, IPeerExpectations peers, Func<IEnumerable<string>> discovered,
-        Func<IEnumerable<TopicActorStatus>> actors)
+        NodeFrame frame, IPeerExpectations peers, Func<IEnumerable<string>> discovered)
     {
         var (node, store) = (frame.Node, frame.Storage.Store);
         var observer = new TopicObserver(
@@ -85,7 +84,7 @@ internal sealed class TopicConditions(
             frame.Router, peers)
         {
             Discovered = discovered,
-            Actors = actors,
+            Consumers = frame.Roles.Of<ITopicConsumer>(),
         };
         var conditions = new TopicConditions(
             node, frame.Topics, frame.Facts, frame.Router, observer, new(store), peers)

@@ -15,8 +15,7 @@ internal sealed class TopicObserver(
     /// <summary>The addresses that were found by other means than the options.</summary>
     public required Func<IEnumerable<string>> Discovered { get; init; }
 
-    /// <summary>The topic actors, among which are the entity classes.</summary>
-    public required Func<IEnumerable<TopicActorStatus>> Actors { get; init; }
+    public IReadOnlyList<ITopicConsumer> Consumers { get; init; } = [];
 
     private bool IsSeatOutdated => facts.Seats?.IsOutdated == true;
 
@@ -56,7 +55,7 @@ internal sealed class TopicObserver(
             [.. byTrust[true]],
             byTrust[false].ToLookup(link => link.Peer),
             facts.Outside?.AreAllServices == true ? LimitToFirstDials(search, uptime) : search,
-            new(() => Actors().ToLookup(actor => actor.Topic)));
+            new(() => Consumers.SelectMany(each => each.Actors).ToLookup(actor => actor.Topic)));
 
         // The long handshake of a hub outlasts the timeout, so its first dial must end first.
         bool KeepsOut(PeerView peer) => options.Bootstrap.Contains(peer.Address)

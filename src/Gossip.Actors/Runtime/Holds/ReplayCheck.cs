@@ -7,14 +7,14 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class ReplayCheck(
     NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, ReplayedLabels asked,
-    Func<TopicName, bool> hasActors)
+    IReadOnlyList<ITopicConsumer> consumers)
 {
     /// <summary>
     /// Whether the application reads, or is about to read, the topic's history. In a shared store,
     /// the other applications count too.
     /// </summary>
-    public bool IsReplayedHere(TopicName topic) =>
-        asked.Contains(topic) || hasActors(topic) || asked.IsWantedByOthers(topic);
+    public bool IsReplayedHere(TopicName topic) => asked.Contains(topic)
+        || consumers.Any(consumer => consumer.Replays(topic)) || asked.IsWantedByOthers(topic);
 
     /// <summary>Whether the topic has entities or latest values, even if nothing runs them.
     /// </summary>

@@ -11,8 +11,7 @@ internal sealed class NodeActors
     private readonly ActorParts _parts;
     private readonly SupervisedMachines _machines;
 
-    public NodeActors(
-        ActorSystem system, NodeLifecycle lifecycle, SupervisedMachines machines, ActorParts parts)
+    public NodeActors(ActorSystem system, SupervisedMachines machines, ActorParts parts)
     {
         (_parts, _machines) = (parts, machines);
         Supervisor =
@@ -21,33 +20,32 @@ internal sealed class NodeActors
         // It is set afterwards, because the supervisor is created after the parts that have jobs.
         parts.Jobs.RunBelow(Supervisor);
         var repair = new ReadRepair(parts.Node, parts.Damaged, parts.Store, parts.Effects.Router);
-        StartJob("read-repair", "The node cannot repair damaged entries", repair.RunAsync);
-        StartJob("trust-graph", "The node cannot read attestations", parts.Trust.ReadGraphAsync);
+        parts.Jobs.Start(
+            new("read-repair", "The node cannot repair damaged entries", repair.RunAsync)
+            {
+                RetryDelay = parts.Node.Options.Times.ActorRetry,
+            });
+    }
+
+    public IActorRef Supervisor { get; }
+
+    public void AddTo(NodeLifecycle lifecycle)
+    {
         lifecycle.OnStart(StartStage.Actors, _ => StartMachinesAsync());
 
         // It is the last, because it dials: peers that answer find every topic here.
         lifecycle.OnStart(StartStage.Topics, _ => StartAsync(new MachineId.PeerBook()));
         lifecycle.OnStart(
-            StartStage.Topics, () => { parts.Outputs.Facts.HasOpenedStoredTopics = true; });
-        lifecycle.OnStart(StartStage.Peers, () => StartJob(
-            "trust-gates",
-            "The node cannot manage the invitations of trust-gated topics",
-            parts.Trust.KeepGatesAsync));
+            StartStage.Topics, () => { _parts.Outputs.Facts.HasOpenedStoredTopics = true; });
         lifecycle.OnStop(StopStage.Goodbye, EndSessionsAsync);
         lifecycle.OnStop(
             StopStage.Actors,
             stop => stop.WaitForActorsAsync(Supervisor.GracefulStop(stop.Plan.Total)));
     }
 
-    public IActorRef Supervisor { get; }
-
     /// <summary>Starts the actor of a topic that is listed in <see cref="CarriedTopics"/>.
     /// </summary>
     public Task StartTopicAsync(TopicId topic) => StartAsync(new MachineId.Topic(topic));
-
-    private void StartJob(string name, string failure, Func<CancellationToken, Task> run) =>
-        _parts.Jobs.Start(
-            new(name, failure, run) { RetryDelay = _parts.Node.Options.Times.ActorRetry });
 
     private async Task StartMachinesAsync()
     {
@@ -60,7 +58,11 @@ internal sealed class NodeActors
             await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
         }
 
-        await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
+        foreach (var feature in _parts.FeatureMachines)
+        {
+            await StartAsync(feature.Id).ConfigureAwait(false);
+        }
+
         if (_parts.Node.Options.Discovery.Exchange)
         {
             await StartAsync(new MachineId.PeerExchange()).ConfigureAwait(false);

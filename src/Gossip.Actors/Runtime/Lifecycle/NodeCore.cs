@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -7,14 +6,14 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// The list of a node's parts, from the lowest layer up. Each part builds itself, and registers its
-/// steps, jobs and problems with the frame. Within a stage, the parts start in the order of this
-/// list, and stop in the reverse order: see docs/internals/lifecycle.md.
+/// A node without any feature: it joins topics, publishes, replicates and reads. Each part builds
+/// itself, and registers its steps, jobs and problems with the frame. Within a stage, the parts
+/// start in the order in which they were built, and stop in the reverse order: see
+/// docs/internals/lifecycle.md.
 /// </summary>
 internal sealed class NodeCore
 {
-    private readonly SeatCatchUp? _seatCatchUp;
-    private readonly SeatImport? _import;
+    private readonly IReadOnlyList<ITopicPreparation> _preparations;
 
     private NodeCore(ActorSystem system, GossipSetup setup, ILogger logger)
     {
@@ -27,10 +26,12 @@ internal sealed class NodeCore
         var akka = new NodeSystem(system, setup, Lifecycle);
         var frame = Frame = new(Lifecycle, new(
             system, setup.Self, setup.Options, setup.Clock, logger, resources.Store,
-            resources.Files, setup.Connections, given.DecorateJob, RefusesPublishes));
+            resources.Files, setup.Connections, given.DecorateJob,
+            () => Messaging!.Publisher.IsStopping));
         var damaged = new DamagedEntries(logger);
         ResourceSteps.AddTo(frame, setup, damaged);
         HandlerTimeLimits = new(frame.Node, plan, given.FindHostTime(system));
+        _preparations = frame.Roles.Of<ITopicPreparation>();
 
         // Peers, and whether the topics have caught up with them.
         Peers = new(
@@ -38,58 +39,28 @@ internal sealed class NodeCore
             akka.Remove);
         var (peers, expected) = (Peers.Administration, Peers.Expectations);
         akka.AddCluster(frame, peers);
-        Conditions =
-            TopicConditions.Build(frame, expected, () => peers.Discovered, () => ListActors());
-        _seatCatchUp = lease is null ? null : SeatCatchUp.Build(frame, lease, Conditions);
+        Conditions = TopicConditions.Build(frame, expected, () => peers.Discovered);
+        SeatCatchUp = lease is null ? null : SeatCatchUp.Build(frame, lease, Conditions);
+        Tracer = new(
+            Context, StoreAccess, Outputs.Faults, Outputs.History, Outputs.Purges, frame.Calls,
+            frame.Router, frame.Effects.Reports, frame.Connections);
+        Copies = new(Context, frame.Facts, Topics, Tracer, frame.Calls);
 
         // Publishing, reading and joining.
         var missingAcks = new MissingAcksReport(frame.Outputs.Status);
         Messaging = new(
-            frame, given.Messages, expected, Conditions, _seatCatchUp, missingAcks.Explain);
-        var publisher = Messaging.Publisher;
+            frame, given.Messages, expected, Conditions, SeatCatchUp, missingAcks.Explain);
         Administration = new(
-            frame, Conditions, publisher, resources.Signer, resources.PendingKey,
-            lease is null ? null : SeatLease.ThrowIfOwned, StartTopicAsync);
-        var topics = Administration.Topics;
-        Gates = ActionGates.Build(frame, Conditions, _seatCatchUp, AwaitsCopies);
-
-        // The features.
-        TopicActors = TopicActors.Build(frame, Messaging, topics, Conditions);
-        Latest = LatestTopics.Build(frame, Conditions, Gates, publisher, TopicActors.AreIn);
-        MemberTopics.AddTo(frame, topics, Latest);
-        Withdrawals = NodeWithdrawals.Build(
-            frame, Messaging, topic => Latest.Find(topic)?.Compactor.Options.KeepDeletions);
-        Trust = TrustService.Build(frame, publisher, topics, given.Trust);
-        Tracing = new(frame, peers, TopicActors);
-        var copies = new PeerCopies(Context, frame.Facts, Topics, Tracing.Tracer, frame.Calls);
-        Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
-        Groups = GroupParts.Build(
-            frame, Messaging, topics, Conditions, expected, (IPeerFloors?)Viewer ?? copies,
-            _seatCatchUp);
-        Backlogs = new(StoreAccess, frame.Watermarks, frame.Facts, Context.Time);
-        Fleet = new(frame, Administration, Latest, Backlogs);
-        Removal = new(frame, topics, publisher, TopicActors, Groups, copies, Latest, Withdrawals);
-        _import = lease is null ? null : SeatImport.Build(frame, lease, _seatCatchUp!);
-        Seats = lease is null ? null : SeatUpkeep.Build(
-            frame, lease, resources.SeatTransport, _seatCatchUp!, peers, topics, Removal.Leaving,
-            Latest, Groups.Directory);
-        Viewer?.AddTo(frame, publisher, topics, Removal.Leaving, Groups, resources.Signer);
-
-        // What covers all features. The handover and the sessions end before the groups' steps.
-        HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster);
+            frame, Conditions, Messaging.Publisher, resources.Signer, resources.PendingKey,
+            StartTopicAsync);
+        Gates = ActionGates.Build(frame, Conditions, SeatCatchUp);
         Status = new(
             frame, resources.Listener, resources.DialingTransport, () => akka.IsMember, Messaging,
-            Conditions, Administration.KeyRotation, damaged, TopicActors, Latest, Trust,
-            Fleet.Unsent);
-        if (lease is not null)
-        {
-            StrandedMessages.AddTo(frame, lease.Registry);
-        }
+            Conditions, Administration.KeyRotation, damaged);
 
-        ShutdownHandover.AddTo(
-            frame, setup.StoreLifetime, publisher, Tracing.Tracer, copies, expected, Groups);
-        Lifecycle.OnStart(StartStage.Topics, StartStoredTopicsAsync);
-        var parts = new ActorParts
+        // The supervisor.
+        var consumers = frame.Roles.Of<ITopicConsumer>();
+        Actors = new(system, frame.Machines, new()
         {
             Node = Context,
             Jobs = frame.Jobs,
@@ -101,19 +72,15 @@ internal sealed class NodeCore
             Connections = frame.Connections,
             Dialer = frame.Dialer,
             KnownPeers = Peers.Known,
-            Queries = Tracing.Tracer,
-            Trust = Trust,
+            Queries = Tracer,
             Damaged = damaged,
-            Groups = Groups,
             Rollbacks = frame.Rollbacks,
-            Replays = new(
-                Context, StoreAccess, frame.Watermarks, frame.Replayed, TopicActors.AreIn),
+            Replays = new(Context, StoreAccess, frame.Watermarks, frame.Replayed, consumers),
             Discovered = () => peers.Discovered,
-            JoinOffered = topics.JoinOfferedAsync,
-            BeforeTrim = TopicActors.SaveAsync,
-            ActorPosition = TopicActors.LowestPositionIn,
-        };
-        Actors = new(system, Lifecycle, frame.Machines, parts);
+            JoinOffered = Administration.Topics.JoinOfferedAsync,
+            Consumers = consumers,
+            FeatureMachines = frame.Roles.Of<IFeatureMachine>(),
+        });
     }
 
     public GossipSetup Setup { get; }
@@ -134,29 +101,11 @@ internal sealed class NodeCore
 
     public ActionGates Gates { get; }
 
-    public TopicActors TopicActors { get; }
+    public EntryTracer Tracer { get; }
 
-    public LatestTopics Latest { get; }
+    public PeerCopies Copies { get; }
 
-    public NodeWithdrawals Withdrawals { get; }
-
-    public TrustService Trust { get; }
-
-    public TracingParts Tracing { get; }
-
-    public GroupParts Groups { get; }
-
-    public BacklogCounter Backlogs { get; }
-
-    public FleetParts Fleet { get; }
-
-    public RemovalParts Removal { get; }
-
-    /// <summary>Null unless the node runs in a seat of a shared database.</summary>
-    public SeatUpkeep? Seats { get; }
-
-    /// <summary>Null unless the node only shows a shared database.</summary>
-    public DatabaseViewer? Viewer { get; }
+    public SeatCatchUp? SeatCatchUp { get; }
 
     public StatusParts Status { get; }
 
@@ -174,7 +123,7 @@ internal sealed class NodeCore
     /// </summary>
     /// <param name="system">An actor system whose setup has been taken.</param>
     /// <param name="logger">The node's logger.</param>
-    /// <param name="extend">Builds further parts, which can register steps too.</param>
+    /// <param name="extend">Builds the features.</param>
     /// <param name="stop">Cancels the start.</param>
     public static async Task<T> StartAsync<T>(
         ActorSystem system, ILogger logger, Func<NodeCore, T> extend, CancellationToken stop)
@@ -188,7 +137,7 @@ internal sealed class NodeCore
             {
                 core = new(system, setup, logger);
                 node = extend(core);
-                core.Frame.Roles.Complete();
+                core.AddLastSteps();
             }
 
             await core.Lifecycle.StartAsync(stop).ConfigureAwait(false);
@@ -215,12 +164,18 @@ internal sealed class NodeCore
 
     public ValueTask DisposeAsync() => new(Lifecycle.StopAsync());
 
-    // Through these four methods, a part calls one that is built after it and depends on it.
-    private bool RefusesPublishes() => Messaging.Publisher.IsStopping;
-
-    private ImmutableArray<TopicActorStatus> ListActors() => TopicActors.All;
-
-    private bool AwaitsCopies(TopicId topic) => Withdrawals.AwaitsCopies(topic);
+    /// <summary>
+    /// These follow the steps of the features. So the topics start when the features are ready for
+    /// them, and the handover and the sessions end before the features save their state.
+    /// </summary>
+    private void AddLastSteps()
+    {
+        ShutdownHandover.AddTo(
+            Frame, Setup.StoreLifetime, Messaging.Publisher, Tracer, Copies, Peers.Expectations);
+        Lifecycle.OnStart(StartStage.Topics, StartStoredTopicsAsync);
+        Actors.AddTo(Lifecycle);
+        Frame.Roles.Complete();
+    }
 
     private async Task StartTopicAsync(TopicRef topic, TopicOrigin origin)
     {
@@ -229,17 +184,20 @@ internal sealed class NodeCore
             Frame.Rollbacks.NoteJoin(topic.Id);
         }
 
-        await (_seatCatchUp?.AddAsync(topic, StartAsync) ?? StartAsync()).ConfigureAwait(false);
+        foreach (var feature in _preparations)
+        {
+            feature.OnStarting(topic);
+        }
+
+        await Conditions.AddAsync(topic, origin, () => Actors.StartTopicAsync(topic.Id))
+            .ConfigureAwait(false);
+        foreach (var feature in _preparations.Reverse())
+        {
+            await feature.OnStartedAsync(topic).ConfigureAwait(false);
+        }
+
         Frame.Facts.TopicStarts[topic.Id] =
             (Context.Now.Elapsed, Frame.Facts.DeliveryOf(topic.Id)?.Clock);
-        Trust.Notice(topic.Name);
-
-        async Task StartAsync()
-        {
-            await Conditions.AddAsync(topic, origin, () => Actors.StartTopicAsync(topic.Id))
-                .ConfigureAwait(false);
-            await (_import?.PrepareAsync(topic) ?? Task.CompletedTask).ConfigureAwait(false);
-        }
     }
 
     private async Task StartStoredTopicsAsync(CancellationToken stop)
@@ -249,6 +207,7 @@ internal sealed class NodeCore
         await Messaging.KeyRecovery
             .BeginAsync(Setup.Resources.HasNewKey, stored.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
-        await Administration.Topics.CarryAllAsync(stored, Trust.Topics, stop).ConfigureAwait(false);
+        var own = _preparations.SelectMany(feature => feature.OwnTopics);
+        await Administration.Topics.CarryAllAsync(stored, own, stop).ConfigureAwait(false);
     }
 }

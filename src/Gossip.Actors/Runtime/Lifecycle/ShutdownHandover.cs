@@ -11,7 +11,8 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class ShutdownHandover(
     NodeContext node, NodeFacts facts, CarriedTopics topics, MachineCalls calls, EntryTracer tracer,
-    PeerCopies copies, PeerExpectations expectations, GroupParts groups, StopPlan plan)
+    PeerCopies copies, PeerExpectations expectations, IReadOnlyList<IHandoverPart> features,
+    StopPlan plan)
 {
     /// <summary>After so many rounds without progress, members do not want the rest.</summary>
     private const int IdleRoundsMax = 3;
@@ -46,14 +47,17 @@ internal sealed class ShutdownHandover(
 
     public static void AddTo(
         NodeFrame frame, StoreLifetime store, Publisher publisher, EntryTracer tracer,
-        PeerCopies copies, PeerExpectations expectations, GroupParts groups)
+        PeerCopies copies, PeerExpectations expectations)
     {
         var (node, ended) = (frame.Node, frame.System.WhenTerminated);
+        var features = frame.Roles.Of<IHandoverPart>();
         var handover = new ShutdownHandover(
-            node, frame.Facts, frame.Topics, frame.Calls, tracer, copies, expectations, groups,
+            node, frame.Facts, frame.Topics, frame.Calls, tracer, copies, expectations, features,
             frame.Lifecycle.Plan);
         frame.Lifecycle.OnStop(StopStage.Handover, async stop =>
         {
+            await stop.WaitAsync(Task.WhenAll(features.Select(feature => feature.FinishAsync())))
+                .ConfigureAwait(false);
             frame.Storage.BeginStop();
             publisher.Close();
             var writes = FinishWritesAsync(stop);
@@ -84,15 +88,18 @@ internal sealed class ShutdownHandover(
         if (store == StoreLifetime.Deployment
             || (store == StoreLifetime.Process && !expectations.IsStandalone))
         {
-            ReportUnfinishedGroups();
+            foreach (var feature in features)
+            {
+                feature.ReportUnfinished(HasStayingMember);
+            }
         }
     }
 
-    private static bool IsFetchable(SoleCopies sole) => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty;
-
-    private static string Join(List<string> names, string kind) =>
+    public static string Join(List<string> names, string kind) =>
         string.Join(", ", names.Take(NamesMax))
         + (names.Count > NamesMax ? $", and those in {names.Count - NamesMax} more {kind}" : "");
+
+    private static bool IsFetchable(SoleCopies sole) => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty;
 
     private async Task HandOverAsync(StoreLifetime store, CancellationToken deadline)
     {
@@ -331,30 +338,6 @@ internal sealed class ShutdownHandover(
         {
             var level = HasOrExpectsMembers ? LogLevel.Warning : LogLevel.Information;
             node.Logger.SoleCopiesKept(level, text);
-        }
-    }
-
-    /// <summary>Names the groups whose work no member can continue.</summary>
-    private void ReportUnfinishedGroups()
-    {
-        List<string> unfinished =
-        [
-            .. from known in groups.Directory.All
-               let id = known.Id
-               let state = known.View.State
-               where state.Exists && topics.FindReport(id.Topic) is { Name.IsInMemory: false }
-               where !HasStayingMember(id.Topic)
-                   && !HasStayingMember(groups.DeadLetters.TopicOf(id).Id)
-               let lag = groups.LagOf(id, state)
-               let letters = groups.DeadLetters.Count(id, state)
-               where lag > 0 || letters > 0
-               select $"'{id.Name}' of '{topics.NameOf(id.Topic)}' ({lag} entries, {letters} dead "
-                   + "letters)",
-        ];
-        if (unfinished.Count > 0)
-        {
-            unfinished.Sort(StringComparer.Ordinal);
-            node.Logger.GroupsUnfinished(Join(unfinished, "groups"));
         }
     }
 

@@ -71,14 +71,19 @@ internal sealed class NodeOutputs
     /// <summary>Entries that another process writes under this node's key.</summary>
     public DuplicateIdentityWrites Foreign { get; }
 
-    /// <summary>Called with the result of each comparison that this node began.</summary>
-    public Action<SyncResult>? Synchronized { get; set; }
+    /// <summary>Occurs with the result of each comparison that this node began.</summary>
+    public event Action<SyncResult>? Synchronized;
 
-    /// <summary>Called with the entries that a commit delivered, and the time.</summary>
-    public Action<ImmutableArray<DeliveryPosition>, long>? Delivered { get; set; }
+    /// <summary>Occurs with the entries that a commit delivered, and the time.</summary>
+    public event Action<ImmutableArray<DeliveryPosition>, long>? Delivered;
 
     /// <summary>Watchers of events.</summary>
     public EventStreams Events { get; }
+
+    public void NoteComparison(SyncResult result) => Synchronized?.Invoke(result);
+
+    public void NoteDelivery(ImmutableArray<DeliveryPosition> entries, NodeContext node) =>
+        Delivered?.Invoke(entries, node.Now.UnixMilliseconds);
 
     /// <summary>Takes the report of a state machine, for decisions and for display.</summary>
     public void Show(StatusView view)

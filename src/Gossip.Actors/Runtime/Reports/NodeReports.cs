@@ -72,7 +72,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
                 outputs.Calls.Answer(call, trace);
                 return true;
             case Effect.ReportDelivered(var entries):
-                outputs.Delivered?.Invoke(entries, node.Now.UnixMilliseconds);
+                outputs.NoteDelivery(entries, node);
                 return true;
             case Effect.ReportEntriesStored entered:
                 outputs.History.Note(entered.Arrived);
@@ -157,7 +157,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
         PeerEvents.Write(happened);
         if (happened is NodeEvent.Exchanged(var result))
         {
-            outputs.Synchronized?.Invoke(result);
+            outputs.NoteComparison(result);
         }
 
         if (happened is NodeEvent.PeerAdded added)

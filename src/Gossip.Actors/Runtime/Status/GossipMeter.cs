@@ -66,7 +66,7 @@ internal sealed class GossipMeter : IDisposable
         var rounds = Histogram(
             "sync.duration",
             "Duration of the anti-entropy rounds that this node started.", RoundSeconds);
-        outputs.Synchronized = result => rounds.Record(result.Seconds);
+        outputs.Synchronized += result => rounds.Record(result.Seconds);
         Measure(store, time);
         MeasureLag(outputs);
 
@@ -157,7 +157,7 @@ internal sealed class GossipMeter : IDisposable
         var lags = Histogram(
             "delivery.lag", "Age of other nodes' entries when they were delivered here.",
             LagSeconds);
-        outputs.Delivered = (entries, now) =>
+        outputs.Delivered += (entries, now) =>
         {
             if (!lags.Enabled)
             {

@@ -9,8 +9,8 @@ internal sealed class NodeStatusReader(
     NodeContext node, IEntryStore store, DuplicateIdentityWrites foreignWrites,
     PeerProblems peerProblems, NodeProblems nodeProblems, NodeReadModel readModel,
     CarriedTopics topics, NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
-    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors,
-    UnsentMessages unsent, StageWatch stages)
+    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters,
+    IReadOnlyList<IStatusSource> features, StageWatch stages)
 {
     /// <summary>Anyone can cause one, and people read the list.</summary>
     private const int PeerWarningsMax = 10;
@@ -19,7 +19,10 @@ internal sealed class NodeStatusReader(
     public IEnumerable<string> CounterNames =>
         readModel.Counters.AddRange(otherCounters()).Keys;
 
-    public NodeStatus Read()
+    public NodeStatus Read() =>
+        features.Aggregate(ReadOwn(), (status, feature) => feature.AddTo(status));
+
+    private NodeStatus ReadOwn()
     {
         var (shown, notReady) = (readModel, readiness.Known);
         return new(
@@ -52,9 +55,7 @@ internal sealed class NodeStatusReader(
             ],
             Problems = nodeProblems.Read(),
             Notices = nodeProblems.ReadNotices(),
-            Unsent = unsent.Current,
             NotListening = (listener as LateListener)?.Fault,
-            AbsentActors = [.. actors.Stored.Absent],
             StartStages = stages.Durations,
         };
     }

@@ -8,29 +8,24 @@ internal sealed class StatusParts
     public StatusParts(
         NodeFrame frame, IListener? listener, ITransport transport, Func<bool> isClusterMember,
         MessagingParts messaging, TopicConditions conditions, KeyRotationProcess rotation,
-        DamagedEntries damaged, TopicActors actors, LatestTopics latest, TrustService trust,
-        UnsentMessages unsent)
+        DamagedEntries damaged)
     {
         var (node, storage, topics) = (frame.Node, frame.Storage, frame.Topics);
         var (outputs, publisher) = (frame.Outputs, messaging.Publisher);
+        var features = frame.Roles.Of<IStatusSource>();
         Limits = new(
             node.Options, outputs.Events, outputs.Status, frame.Connections, frame.Dialer,
             publisher, frame.Router, topics, listener);
         Lanes = new(frame.Calls, node.Time);
         Readiness = new(
             storage, frame.Machines, frame.Files, damaged, rotation, frame.Jobs, conditions);
-        Growth = new(node, storage, topics, latest);
         Topics = new(storage, outputs.Status, outputs.Watermarks, topics, conditions);
         Node = new(
             node, storage.Store, outputs.Foreign, outputs.PeerProblems, frame.Problems,
-            outputs.Status, topics, Readiness, listener, isClusterMember, CountersOfParts, actors,
-            unsent, frame.Lifecycle.Watch);
+            outputs.Status, topics, Readiness, listener, isClusterMember, CountersOfParts,
+            features, frame.Lifecycle.Watch);
 
         frame.Problems.AddSource(new UnconfirmedPeers(node, topics, outputs.Status).FindProblems);
-        if (node.Options.HasSeat)
-        {
-            frame.StartJobAt(StartStage.Peers, Growth.Job);
-        }
 
         // The counters that parts keep themselves, and not in the read model.
         IEnumerable<KeyValuePair<string, long>> CountersOfParts() =>
@@ -38,7 +33,7 @@ internal sealed class StatusParts
             new("facts-replaced", frame.Router.All.Sum(actor => actor.Queue.Replaced)),
             new("messages-dropped", frame.Dialer.Dropped),
             new("messages-expired", messaging.Incoming.Expiry.Passed),
-            .. trust.Counters,
+            .. features.SelectMany(feature => feature.Counters),
             .. Limits.Counters,
             .. transport.Counters,
         ];
@@ -49,8 +44,6 @@ internal sealed class StatusParts
     public LaneReports Lanes { get; }
 
     public NodeReadiness Readiness { get; }
-
-    public UnlimitedGrowth Growth { get; }
 
     public TopicStatusReader Topics { get; }
 

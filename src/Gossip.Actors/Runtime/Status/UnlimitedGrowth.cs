@@ -20,7 +20,7 @@ internal sealed partial class UnlimitedGrowth(
     private bool _isLogged;
 
     /// <summary>Its first delay lets libraries declare the limits of their topics.</summary>
-    public Job Job => new(JobName, "The node cannot measure its topics", LogOnceAsync)
+    private Job Job => new(JobName, "The node cannot measure its topics", LogOnceAsync)
     {
         FirstDelay = TimeSpan.FromMinutes(1),
         Interval = TimeSpan.FromHours(1),
@@ -28,6 +28,17 @@ internal sealed partial class UnlimitedGrowth(
         // The renewal reports a database that cannot be used.
         IsExpected = e => e is GossipException,
     };
+
+    public static UnlimitedGrowth Build(NodeFrame frame, LatestTopics latest)
+    {
+        var growth = new UnlimitedGrowth(frame.Node, frame.Storage, frame.Topics, latest);
+        if (frame.Node.Options.HasSeat)
+        {
+            frame.StartJobAt(StartStage.Peers, growth.Job);
+        }
+
+        return growth;
+    }
 
     /// <summary>Returns null if there is nothing to advise.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>

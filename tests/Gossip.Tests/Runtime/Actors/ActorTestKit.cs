@@ -59,7 +59,6 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Node, Store, Outputs.Facts, Outputs.Faults, Topics, connections, effects.Router, peers)
         {
             Discovered = () => [],
-            Actors = () => [],
         };
         var conditions = new TopicConditions(
             Node, Topics, Outputs.Facts, effects.Router, observer, new(Store), peers)
@@ -75,7 +74,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Node = Node,
             Jobs = jobs,
             Rollbacks = rollbacks,
-            Replays = new(Node, Storage, Outputs.Watermarks, new(), _ => false),
+            Replays = new(Node, Storage, Outputs.Watermarks, new(), []),
             Effects = effects,
             Outputs = Outputs,
             Topics = Topics,
@@ -87,20 +86,25 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
                 new([], null, isOpen: false), options, clock),
             KnownPeers = new(options.DataDirectory),
             Queries = outside,
-            Trust = new(
-                Node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
-                Topics, Publisher, null!, null),
             Damaged = new(Warnings),
-            Groups = new(
-                Node, jobs, Storage, Outputs.Watermarks, Topics, null!, Publisher, Calls, incoming,
-                conditions, peers)
-            {
-                Peers = null!,
-            },
             Discovered = () => [],
-            BeforeTrim = _ => Task.CompletedTask,
+        };
+        Trust = new(
+            Node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
+            Topics, Publisher, null!, null);
+        var groups = new GroupParts(
+            Node, jobs, Storage, Outputs.Watermarks, Topics, null!, Publisher, Calls, incoming,
+            conditions, peers)
+        {
+            Peers = null!,
+        };
+        Parts = Parts with
+        {
+            FeatureMachines = [new GroupsInCore(Node, effects, Topics, groups, _signer)],
         };
     }
+
+    private protected TrustService Trust { get; }
 
     private protected NodeContext Node { get; }
 
@@ -131,7 +135,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
     private protected NodeLifecycle Lifecycle =>
         field ??= new(new(Patience), new(TimeProvider.System, Warnings), Node.Time, Warnings);
 
-    private protected NodeActors NodeActors => field ??= new(Sys, Lifecycle, Machines, Parts);
+    private protected NodeActors NodeActors => field ??= new(Sys, Machines, Parts);
 
     /// <summary>Starts the real actor of a state machine.</summary>
     private protected Task StartAsync(MachineId id)

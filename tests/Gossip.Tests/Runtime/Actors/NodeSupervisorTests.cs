@@ -25,8 +25,6 @@ public sealed class NodeSupervisorTests : ActorTestKit
             ("groups", typeof(ConsumerGroupsActor)),
             ("jobs", typeof(JobSupervisor)),
             ("jobs/read-repair", typeof(JobActor)),
-            ("jobs/trust-graph", typeof(JobActor)),
-            ("jobs/trust-gates", typeof(JobActor)),
             ("dead-letters", typeof(DeadLetterListener)),
         ];
         await AwaitAssertAsync(() => Assert.All(children, child =>
@@ -58,7 +56,7 @@ public sealed class NodeSupervisorTests : ActorTestKit
     private Task StartNodeAsync(Func<Task> startTopics)
     {
         Lifecycle.OnStart(StartStage.Topics, _ => startTopics());
-        _ = NodeActors;
+        NodeActors.AddTo(Lifecycle);
         return Lifecycle.StartAsync(default);
     }
 }

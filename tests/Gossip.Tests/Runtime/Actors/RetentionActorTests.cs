@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Protocol;
 
@@ -17,7 +18,7 @@ public sealed class RetentionActorTests() : ActorTestKit(
     public async Task Its_timer_has_a_topic_delete_entries_after_the_topic_actors_have_saved()
     {
         var saved = new TaskCompletionSource();
-        Parts = Parts with { BeforeTrim = _ => saved.Task };
+        Parts = Parts with { Consumers = [new SavingConsumer(saved.Task)] };
         var topic = ProbeAs(new MachineId.Topic(News.Id));
         await JoinAsync();
         ImmutableArray<Segment> stored = [new(Some.Log(2), 0, 1000, 5000, 0) { CanGo = true }];
@@ -49,5 +50,10 @@ public sealed class RetentionActorTests() : ActorTestKit(
         await RestartAsync(Id);
 
         ExpectMsg("measuring");
+    }
+
+    private sealed class SavingConsumer(Task saved) : ITopicConsumer
+    {
+        public Task SaveAsync(TopicId topic) => saved;
     }
 }

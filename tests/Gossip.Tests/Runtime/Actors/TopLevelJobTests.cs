@@ -43,8 +43,9 @@ public sealed class TopLevelJobTests : ActorTestKit
         OnNextCall(nameof(IEntryStore.HistoryAsync), _ => throw new FormatException("It broke."));
         _ = NodeActors;
 
-        Parts.Trust.Notice(SystemTopic.Trust);
-        var scores = Parts.Trust.Source.ReachingAsync(Peer, Score.Of(0.5), default).AsTask();
+        Parts.Jobs.Start(Trust.GraphJob);
+        await Trust.OnStartedAsync(SystemTopic.Trust);
+        var scores = Trust.Source.ReachingAsync(Peer, Score.Of(0.5), default).AsTask();
         ExpectTimer(Node.Options.Times.ActorRetry).Fire();
 
         Assert.DoesNotContain(await scores.WaitAsync(Patience), s => !s.Subject.Equals(Peer));

@@ -1,0 +1,105 @@
+using Gossip.Actors.Delayed;
+using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Packages;
+using Gossip.Actors.Requests;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The list of a node's features. Each is built on the core and on the features above it in this
+/// list, and registers its roles, steps, jobs and problems with the frame.
+/// </summary>
+internal sealed class NodeFeatures
+{
+    public NodeFeatures(GossipNode node, NodeCore core)
+    {
+        var (frame, messaging, conditions) = (core.Frame, core.Messaging, core.Conditions);
+        var (topics, publisher) = (core.Administration.Topics, messaging.Publisher);
+        var (resources, lease) = (core.Setup.Resources, core.Setup.Resources.Lease);
+        var (peers, catchUp) = (core.Peers.Administration, core.SeatCatchUp);
+
+        TopicActors = TopicActors.Build(frame, messaging, topics, conditions);
+        Latest = LatestTopics.Build(frame, conditions, core.Gates, publisher, TopicActors.AreIn);
+        MemberTopics.AddTo(frame, topics, Latest);
+        Withdrawals = NodeWithdrawals.Build(frame, messaging, Latest);
+        Trust = TrustService.Build(frame, publisher, topics, core.Setup.Parts.Trust);
+        Tracing = new(frame, core.Tracer, peers, TopicActors);
+        Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
+        Groups = GroupParts.Build(
+            frame, messaging, topics, conditions, core.Peers.Expectations,
+            (IPeerFloors?)Viewer ?? core.Copies, catchUp);
+        GroupsInCore.AddTo(frame, Groups, resources.Signer);
+        Backlogs = new(frame.Storage, frame.Watermarks, frame.Facts, frame.Node.Time);
+        Fleet = new(frame, core.Administration, Latest, Backlogs);
+        Removal = new(
+            frame, topics, publisher, TopicActors, Groups, core.Copies, Latest, Withdrawals);
+        if (lease is not null)
+        {
+            SeatImport.AddTo(frame, lease, catchUp!);
+            Seats = SeatUpkeep.Build(
+                frame, lease, resources.SeatTransport, catchUp!, peers, topics, Removal.Leaving,
+                Latest, Groups.Directory);
+            StrandedMessages.AddTo(frame, lease.Registry);
+        }
+
+        Viewer?.AddTo(frame, publisher, topics, Removal.Leaving, Groups, resources.Signer);
+        HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster);
+        Growth = UnlimitedGrowth.Build(frame, Latest);
+        SeatRetention.AddTo(frame, Seats, TopicActors, Latest, Groups.Directory, Removal.Checks);
+
+        // These are built on the public API.
+        ConsumerGroups = new(node, frame.Node, frame.Storage, frame.Topics, Groups);
+        Delayed = new(node, frame, core.Gates, topics, messaging);
+        var eraser = new MessageEraser(frame, publisher, Latest, Seats?.Deletion);
+        Erasing = new(frame, eraser, TopicActors, Delayed, Groups, Seats?.CatchUp);
+        Requests = new(node, frame, Fleet.Roster, topics, publisher);
+        Entities = new(node, frame);
+        Mqtt = new(node);
+        Idle = new(node, frame.Watermarks, frame.Calls);
+        Idle.AddStart(Task.WhenAll(core.Setup.Parts.ConsumerStarts), IdleWait.ConsumersNotStarted);
+        Metrics = new(node, frame, core.Status.Node, Requests.Counters);
+    }
+
+    public TopicActors TopicActors { get; }
+
+    public LatestTopics Latest { get; }
+
+    public NodeWithdrawals Withdrawals { get; }
+
+    public TrustService Trust { get; }
+
+    public TracingParts Tracing { get; }
+
+    /// <summary>Null unless the node only shows a shared database.</summary>
+    public DatabaseViewer? Viewer { get; }
+
+    public GroupParts Groups { get; }
+
+    public BacklogCounter Backlogs { get; }
+
+    public FleetParts Fleet { get; }
+
+    public RemovalParts Removal { get; }
+
+    /// <summary>Null unless the node runs in a seat of a shared database.</summary>
+    public SeatUpkeep? Seats { get; }
+
+    public UnlimitedGrowth Growth { get; }
+
+    public ConsumerGroups ConsumerGroups { get; }
+
+    public DelayedMessages Delayed { get; }
+
+    public Erasing Erasing { get; }
+
+    public RequestService Requests { get; }
+
+    public EntitiesFeature Entities { get; }
+
+    public MqttHooks Mqtt { get; }
+
+    public IdleWait Idle { get; }
+
+    public MetricsFeature Metrics { get; }
+}

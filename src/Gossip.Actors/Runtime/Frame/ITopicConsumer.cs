@@ -1,0 +1,26 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The role of a feature that computes something from the entries of topics. The core asks it
+/// before it deletes or skips entries, and before it takes a step that cannot be undone.
+/// </summary>
+internal interface ITopicConsumer
+{
+    /// <summary>The actors that must have replayed a topic before it counts as current.</summary>
+    IEnumerable<TopicActorStatus> Actors => [];
+
+    /// <summary>Whether it reads a topic from its beginning, or is about to.</summary>
+    bool Replays(TopicName topic) => false;
+
+    /// <inheritdoc cref="Signal.StorageMeasured.ActorPosition"/>
+    long? LowestPositionIn(TopicId topic) => null;
+
+    /// <summary>Whether a fork has withdrawn writes of a topic whose copies have not arrived.
+    /// </summary>
+    bool AwaitsCopies(TopicId topic) => false;
+
+    /// <summary>Saves what it could not compute again once retention has deleted entries.</summary>
+    Task SaveAsync(TopicId topic) => Task.CompletedTask;
+}
