@@ -95,13 +95,15 @@ internal sealed class GroupRows
     /// </remarks>
     public (byte[] Row, bool IsChanges, bool RemovesChanges) Encode(GroupState state)
     {
-        state = state with { Records = state.Records.WithoutErrors(state.IsOver) };
-        var errors = state.Records.Errors.ToHashSet(StringComparer.Ordinal);
+        if (state.Records.HasErrors)
+        {
+            state = state with { Records = state.Records.WithoutErrors(state.IsOver) };
+        }
 
         // Progress shrinks in a new epoch, so the old complete row would be no safe fallback.
         if (_complete is (var old, var checksum, > FreeBytes and var size)
             && old.Epoch.Is(state.Epoch) && _changesWritten < ChangesMax
-            && errors.IsSupersetOf(old.Records.Errors))
+            && state.Records.HasAllErrorsOf(old.Records))
         {
             var changes = EncodeChanges(old, checksum, state);
             _excess += Math.Max(0, changes.Length - FreeBytes);
@@ -110,7 +112,7 @@ internal sealed class GroupRows
             if (changes.Length < size / 2 && _excess < 4L * size)
             {
                 _changesWritten++;
-                _changesMayHaveErrors = errors.Count > 0;
+                _changesMayHaveErrors = state.Records.HasErrors;
                 return (changes, true, false);
             }
         }

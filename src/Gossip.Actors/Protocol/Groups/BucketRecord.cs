@@ -82,11 +82,11 @@ internal sealed record BucketRecord(long Version)
     /// </summary>
     public bool IsAbridged { get; init; }
 
+    public bool HasErrors => Attempts.Any(static message => message.Error is not null);
+
     /// <summary>Both sides of a partition can write a version. The more wary one wins.</summary>
     private (long, bool, bool, bool, int, long, int) Rank =>
         (Version, !IsAbridged, IsHeld, IsOnProbation, Suspects, RetryAt, Attempts.Length);
-
-    private bool HasErrors => Attempts.Any(static message => message.Error is not null);
 
     /// <summary>A copy that was stored without its errors loses against the original.</summary>
     public bool Replaces(BucketRecord other) => Rank.CompareTo(other.Rank) is var order
@@ -105,8 +105,13 @@ internal sealed record BucketRecords(ImmutableArray<BucketRecord> All)
     public static readonly BucketRecords None =
         new([.. Enumerable.Repeat(BucketRecord.None, Buckets.Count)]);
 
+    public bool HasErrors => All.Any(static record => record.HasErrors);
+
     public IEnumerable<string> Errors => All.Where(record => !record.Attempts.IsEmpty)
         .SelectMany(record => record.Attempts.Select(message => message.Error)).OfType<string>();
+
+    public bool HasAllErrorsOf(BucketRecords other) =>
+        !other.HasErrors || !other.Errors.Except(Errors, StringComparer.Ordinal).Any();
 
     /// <summary>Returns this very object if the other has no newer record.</summary>
     public BucketRecords Merge(BucketRecords other)
