@@ -123,7 +123,7 @@ public sealed class SeveralInstancesTests
     }
 
     [Fact]
-    public async Task A_group_on_one_node_keeps_the_order_of_all_messages_through_a_handover()
+    public async Task A_group_on_one_node_keeps_the_order_of_all_messages_through_a_takeover()
     {
         await using var cluster = new Cluster(onDisk: false);
         var a = await cluster.StartAsync("a", null);

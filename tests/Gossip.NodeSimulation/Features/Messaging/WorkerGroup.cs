@@ -16,7 +16,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     private const int ConcurrencyMax = 3;
 
     /// <summary>The time that a restarted node gets to learn the group's progress.</summary>
-    private static readonly TimeSpan Handover = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Takeover = TimeSpan.FromSeconds(10);
 
     /// <summary>A node stores a group's progress several times a second.</summary>
     private static readonly TimeSpan StoringTime = TimeSpan.FromSeconds(1.5);
@@ -69,7 +69,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
     {
         var listed = (await ListDeadLettersAsync(instance)).ConvertAll(Identify);
         var runs = listed.Distinct().ToDictionary(message => message, _runs.GetValueOrDefault);
-        _hasRetriedInHaste |= topic.World.Now - _retriedAt < Handover;
+        _hasRetriedInHaste |= topic.World.Now - _retriedAt < Takeover;
         _retriedAt = topic.World.Now;
         _sentBack.UnionWith(_failures.Keys.Where(IsGivenUp));
         var result = await instance.Node.Groups.RetryDeadLettersAsync(topic.Topic, Group);
@@ -137,7 +137,7 @@ internal sealed class WorkerGroup(TopicFeature topic)
             | topic.World.Separations.FindOvercome(message.Attempts[0].At);
         var stops = Accidents.All.Where(accident => accident.Kind == FaultKinds.Stop).ToList();
         return !_hasRetriedInHaste && !Accidents.Include(~harmless)
-            && stops.Zip(stops.Skip(1)).All(s => s.First.Until + Handover < s.Second.From);
+            && stops.Zip(stops.Skip(1)).All(s => s.First.Until + Takeover < s.Second.From);
     }
 
     private bool IsGivenUp(SentMessage message) =>
