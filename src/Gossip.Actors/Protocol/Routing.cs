@@ -92,7 +92,7 @@ internal static class Routing
             or Signal.CaughtUp or Signal.SyncAsked or Signal.PartitionTimeout
             or Signal.RoundDelayed => To(new MachineId.AntiEntropy()),
 
-        Signal.ForGroups or GroupCall => To(new MachineId.Groups()),
+        Signal.ForGroups or Signal.CallToGroups => To(new MachineId.Groups()),
         Signal.ListHolders or Signal.FindSoleCopies => To(new MachineId.VersionVectors()),
         Signal.Called called => To(new MachineId.Topic(called.Topic)),
         Signal.PublishKeyLookedUp recalled => To(new MachineId.Topic(recalled.Asked.Topic)),

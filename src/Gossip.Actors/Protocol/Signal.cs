@@ -281,8 +281,22 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>To a session: run a <see cref="CatchUpProbe"/> for these topics.</summary>
     internal sealed record ProbeAsked(Link Link, ImmutableArray<TopicId> Topics) : Signal;
 
-    /// <summary>See <see cref="GroupSignal"/>.</summary>
+    /// <summary>To consumer groups, whose feature declares further such signals.</summary>
     internal abstract record ForGroups : Signal;
+
+    /// <summary>A call to consumer groups. Their feature declares these.</summary>
+    internal abstract record CallToGroups(TopicId Topic, CallId Call) : Called(Topic, Call);
+
+    /// <summary>From a topic: all slots that this node has deleted, or could not get.</summary>
+    internal sealed record SlotsMissing(
+        TopicId Topic, ImmutableDictionary<LogId, IntervalSet> Slots) : ForGroups
+    {
+        /// <summary>Null unless the topic is in memory.</summary>
+        public RememberedLogs? Remembered { get; init; }
+    }
+
+    /// <summary>The condition of a topic on this node. Until it is told, it is current.</summary>
+    internal sealed record ConditionChanged(TopicId Topic, TopicCondition Condition) : ForGroups;
 
     // ---- timers come back as signals; a stale one is recognised by its number ----
 

@@ -104,7 +104,7 @@ internal sealed class Replica(IEntryStore store, TopicName topic) : ICursorCatch
         var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id, Clock, Self);
         var found = await new StartFinder(named, reader, frontiers, this).FindAsync(start, default);
         return await CursorReader.OpenAsync(
-            named, reader, frontiers, found, TimeProvider.System, default);
+            named, reader, frontiers, found, this, TimeProvider.System, default);
     }
 
     private async Task CommitAsync(List<Entry> entries, List<DeliveryPosition> placements)

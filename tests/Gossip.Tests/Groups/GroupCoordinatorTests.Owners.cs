@@ -76,7 +76,7 @@ public sealed partial class GroupCoordinatorTests
         {
             State = GroupState.None,
             Role = WorkerRole.None,
-            Seen = [(GroupStatus.TagOf(Keys.Self), (WallClock * 1000) + 1000)],
+            Seen = [(Keys.Self.Tag, (WallClock * 1000) + 1000)],
         }));
         Tell(new GroupCall.Delete(old, default));
 

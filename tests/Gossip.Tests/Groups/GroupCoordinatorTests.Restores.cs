@@ -43,7 +43,7 @@ public sealed partial class GroupCoordinatorTests
         Tell(new GroupSignal.Restored(Group, Dumped));
         var direct = Heard(StatusOfOutsider(Newer) with
         {
-            Seen = [(GroupStatus.TagOf(Keys.Self), (WallClock * 1000) + seen)],
+            Seen = [(Keys.Self.Tag, (WallClock * 1000) + seen)],
         });
         var (link, _, report, bytes) = direct;
 

@@ -35,7 +35,7 @@ public sealed partial class GroupCoordinatorTests
             Role = WorkerRole.Joining,
             Claims = 0,
             Granted = 0,
-            Seen = [(GroupStatus.TagOf(Keys.Self), seen)],
+            Seen = [(Keys.Self.Tag, seen)],
         });
     }
 

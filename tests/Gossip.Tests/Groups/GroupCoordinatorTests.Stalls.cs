@@ -141,7 +141,7 @@ public sealed partial class GroupCoordinatorTests
     public void Buckets_that_stay_on_an_unfit_node_are_reported()
     {
         JoinAndHandle(1);
-        Tell(new GroupSignal.ConditionChanged(Group.Topic, TopicCondition.Behind));
+        Tell(new Signal.ConditionChanged(Group.Topic, TopicCondition.Behind));
         AssertBecomesStuck(StallCause.NodeUnfit);
     }
 
@@ -149,7 +149,7 @@ public sealed partial class GroupCoordinatorTests
     public void An_idle_worker_on_a_node_that_has_met_no_member_is_not_stuck()
     {
         JoinAndHandle(1);
-        Tell(new GroupSignal.ConditionChanged(Group.Topic, TopicCondition.CatchingUp));
+        Tell(new Signal.ConditionChanged(Group.Topic, TopicCondition.CatchingUp));
         Assert.Empty(StallsDuring(100));
     }
 

@@ -74,7 +74,7 @@ public sealed partial class GroupCoordinatorTests
     {
         // The other worker ranks as low as it can, as if it had deleted messages of every bucket.
         var peer = StatusOfPeer(1) with { Condition = other, Declined = MessageRange.AllBuckets };
-        Tell(new GroupSignal.ConditionChanged(Group.Topic, own), Join(), Heard(peer));
+        Tell(new Signal.ConditionChanged(Group.Topic, own), Join(), Heard(peer));
 
         var status = OwnStatus(Wait(1));
 
@@ -126,7 +126,7 @@ public sealed partial class GroupCoordinatorTests
         static Signal Answer(long version, long seen) => Heard(StatusOfPeer(1) with
         {
             Version = version,
-            Seen = [(GroupStatus.TagOf(Keys.Self), seen)],
+            Seen = [(Keys.Self.Tag, seen)],
         });
     }
 
@@ -525,7 +525,7 @@ public sealed partial class GroupCoordinatorTests
         var seen = Tell(Heard(StatusOfPeer(0) with
         {
             Role = WorkerRole.None,
-            Seen = [(GroupStatus.TagOf(Keys.Self), OwnStatus(waiting).Version)],
+            Seen = [(Keys.Self.Tag, OwnStatus(waiting).Version)],
         }));
 
         Assert.Empty(waiting.OfType<GroupEffect.Fetched>());

@@ -73,7 +73,7 @@ public sealed class ManyDeletedLogsTests
     }
 
     /// <summary>Deletes five entries of each old log, and one of each new log.</summary>
-    private void Delete(int node, int newLogs) => Tell(node, new GroupSignal.SlotsMissing(
+    private void Delete(int node, int newLogs) => Tell(node, new Signal.SlotsMissing(
         Group.Topic,
         Enumerable.Range(1, OldLogs + newLogs).ToImmutableDictionary(
             number => new LogId(Keys[0].Self, (ulong)number, InvitationId.None),

@@ -218,7 +218,7 @@ public sealed class PartialStatusTests(ITestOutputHelper output)
         private void Start(int node)
         {
             _machines[node] = new(new(Keys[node].Self, 0, "", ""), Keys[node], _draw.Number);
-            Tell(node, new GroupSignal.SlotsMissing(
+            Tell(node, new Signal.SlotsMissing(
                 Group.Topic, _logs.ToImmutableDictionary(log => log, _ => IntervalSet.UpTo(9))));
             if (node is 0 or 3)
             {

@@ -190,7 +190,7 @@ public sealed class MemoryGroupStateTests
     /// <summary>Tells a node its logs, their expired slots, and those that it never had.</summary>
     private void Show(int node, params (int Log, long Expired, long Beginning)[] logs) => Tell(
         node,
-        new GroupSignal.SlotsMissing(
+        new Signal.SlotsMissing(
             Group.Topic,
             logs.ToImmutableDictionary(l => LogOf(l.Log), l => IntervalSet.UpTo(l.Expired)))
         {

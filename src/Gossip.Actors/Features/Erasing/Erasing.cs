@@ -220,7 +220,7 @@ internal sealed class Erasing
         return left;
 
         bool IsSame(string? name, Payload other) => Schedule.MessageIdIn(name, other) is { } id
-            && !KeyedWrite.IsDeletionIn(other)
+            && !LatestHeaders.IsDeletion(other)
             && byId[id].Any(message => other.Data.Span.SequenceEqual(message.Data.Span));
     }
 

@@ -41,7 +41,7 @@ internal sealed record FoundMessage(
         .. from message in delivered.Entry.PayloadCount > 0 && !delivered.Entry.Header.IsPolicy
                ? delivered.Entry.PayloadsInPlace.Index()
                : []
-           where !message.Item.IsErased && !SnapshotPart.IsPart(message.Item)
+           where !message.Item.IsErased && !LatestHeaders.IsSnapshot(message.Item)
            where selects(message.Item)
            select new FoundMessage(
                topic, new(delivered.Entry.Id, message.Index), delivered.Position,

@@ -152,7 +152,7 @@ internal sealed class MessageEraser(
         var chosen = Array.ConvertAll(wanted.Indexes, index => payloads[index]);
         var keyed = Array.FindAll(chosen, p => p.HeaderOf(LatestHeaders.Key) is not null);
         return values == LatestWrites.Superseded ? null
-            : chosen.Any(SnapshotPart.IsPart)
+            : chosen.Any(LatestHeaders.IsSnapshot)
                 || (keyed.Length > 0 && latest.Find(topic.Id) is not null)
                 ? "It has keys or a snapshot of a latest-value topic. To remove a value, delete "
                     + "its key and force a snapshot."

@@ -22,7 +22,7 @@ internal sealed class ConsumerGroupsActor(
     /// <summary>After a restart, workers join again as if their process had crashed.</summary>
     protected override IEnumerable<Signal> InitialSignals =>
     [
-        .. topics.All.Select(topic => new GroupSignal.ConditionChanged(
+        .. topics.All.Select(topic => new Signal.ConditionChanged(
             topic.Id, groups.Conditions.LastReportOf(topic.Id).Condition)),
         .. groups.Directory.All.Where(group => group.View.State.IsStored)
             .Select(group => new GroupSignal.Restored(group.Id, group.View.State)),

@@ -171,7 +171,7 @@ internal sealed partial class HandlerLoop<T>(
 
         _slot.Delivery = delivery;
         using var ids =
-            new HandlerMessageIds(worker.Id, worker.Topic, deliveries, handler.FailedOutputs);
+            new AttemptMessageIds(worker.Id.Name, worker.Topic, deliveries, handler.FailedOutputs);
         try
         {
             var readable = unreadable is null ? messages : throw unreadable;

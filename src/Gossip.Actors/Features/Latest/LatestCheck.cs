@@ -59,7 +59,8 @@ internal sealed class LatestCheck(
         foreach (var payload in delivered.Payloads)
         {
             var isValue =
-                SnapshotPart.IsPart(payload) || payload.HeaderOf(LatestHeaders.Key) is not null;
+                LatestHeaders.IsSnapshot(payload)
+                || payload.HeaderOf(LatestHeaders.Key) is not null;
             if ((isValue && !isOwn) || payload.HeaderOf(MqttHeader) is not null)
             {
                 Pass();

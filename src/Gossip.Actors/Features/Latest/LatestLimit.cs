@@ -64,7 +64,7 @@ internal sealed class LatestLimit(
             }
 
             var (current, content) = (reader.FindWinner(key), KeyedWrite.ContentOf(message));
-            var isDeletion = KeyedWrite.IsDeletionIn(content);
+            var isDeletion = LatestHeaders.IsDeletion(content);
 
             // The headers of a deletion can be larger than the value that it removes.
             if (!isDeletion || current is null)

@@ -200,7 +200,7 @@ internal sealed class LatestReader
             await foreach (var entry in _store
                 .ScanAsync(_topic, place.Log, place.First, place.Last, stop).ConfigureAwait(false))
             {
-                foreach (var part in entry.Payloads.Where(SnapshotPart.IsPart))
+                foreach (var part in entry.Payloads.Where(LatestHeaders.IsSnapshot))
                 {
                     if (assembler.TryAdd(entry.Dot, part, out var whole) && whole?.Place == place)
                     {

@@ -157,7 +157,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache 
             {
                 if (byNumber[entry.BucketOf(index)] is not { } bucket
                     || entry.Payloads[index].IsErased || !entry.Payloads[index].IsFor(group)
-                    || SnapshotPart.IsPart(entry.Payloads[index]))
+                    || LatestHeaders.IsSnapshot(entry.Payloads[index]))
                 {
                     continue;
                 }

@@ -31,7 +31,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private readonly Dictionary<TopicId, SortedDictionary<string, GroupReplica>> _groups = [];
     private readonly Dictionary<TopicId, ImmutableDictionary<LogId, IntervalSet>> _missing = [];
     private readonly Dictionary<TopicId, SlotFrontier<IntervalSet>> _unreadable = [];
-    private readonly Dictionary<TopicId, RememberedLogs.Sets> _remembered = [];
+    private readonly Dictionary<TopicId, RememberedSets> _remembered = [];
     private readonly HashSet<Link> _members = [];
     private readonly Dictionary<TopicId, TopicCondition> _conditions = [];
 
@@ -86,7 +86,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 Hear(report, (link, from), now, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
-            case GroupSignal.SlotsMissing(var topic, var slots) missing:
+            case Signal.SlotsMissing(var topic, var slots) missing:
                 _missing[topic] = slots;
                 if (missing.Remembered is { } logs)
                 {
@@ -101,7 +101,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 }
 
                 break;
-            case GroupSignal.ConditionChanged(var topic, var condition):
+            case Signal.ConditionChanged(var topic, var condition):
                 _conditions[topic] = condition;
                 foreach (var group in GroupsOf(topic))
                 {

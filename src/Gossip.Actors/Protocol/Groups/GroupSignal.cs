@@ -5,17 +5,6 @@ namespace Gossip.Actors.Protocol;
 /// <summary>A fact, a timer or an answer for the <see cref="GroupCoordinator"/>.</summary>
 internal abstract record GroupSignal : Signal.ForGroups
 {
-    /// <summary>From a topic: all slots that this node has deleted, or could not get.</summary>
-    public sealed record SlotsMissing(TopicId Topic, ImmutableDictionary<LogId, IntervalSet> Slots)
-        : GroupSignal
-    {
-        /// <summary>Null unless the topic is in memory.</summary>
-        public RememberedLogs? Remembered { get; init; }
-    }
-
-    /// <summary>The condition of a topic on this node. Until it is told, it is current.</summary>
-    public sealed record ConditionChanged(TopicId Topic, TopicCondition Condition) : GroupSignal;
-
     /// <summary>The state of a group as this node or another seat has stored it.</summary>
     public sealed record Restored(GroupId Group, GroupState State) : GroupSignal;
 
@@ -48,7 +37,8 @@ internal abstract record GroupSignal : Signal.ForGroups
 }
 
 /// <summary>A call to the <see cref="GroupCoordinator"/>, which answers each one.</summary>
-internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(Group.Topic, Call)
+internal abstract record GroupCall(GroupId Group, CallId Call)
+    : Signal.CallToGroups(Group.Topic, Call)
 {
     /// <summary>Starts this node's worker. Does nothing if it is running.</summary>
     public sealed record Join(GroupId Group, CallId Call, WorkerSettings Settings)

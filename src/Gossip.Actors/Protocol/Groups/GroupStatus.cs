@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 
 namespace Gossip.Actors.Protocol;
@@ -77,7 +76,7 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
     /// <summary>Whether every receiver should answer with a status of its own.</summary>
     public bool Asks { get; init; }
 
-    /// <summary>The version last seen of each other node, by <see cref="TagOf"/>.</summary>
+    /// <summary>The version last seen of each other node, by <see cref="Did.Tag"/>.</summary>
     public ImmutableArray<(ulong Node, long Version)> Seen { get; init; } = [];
 
     /// <summary>The nodes that got this status from its author. Nobody relays it to them.</summary>
@@ -102,8 +101,7 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
     /// <summary>Whether it travels without the logs that have not changed.</summary>
     public bool IsPartial => Since != 0;
 
-    /// <summary>A short name for a node. Members are trusted not to imitate one another.</summary>
-    public static ulong TagOf(Did node) => BinaryPrimitives.ReadUInt64BigEndian(node.Key[1..]);
+    public StatusLabel Label => new(Group, Node, Lifetime, IsPartial);
 
     /// <summary>What the author signs. It is valid in one topic of one network only.</summary>
     public static EntryId StatementOf(string network, TopicId topic, ReadOnlySpan<byte> status) =>
@@ -117,7 +115,7 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
     /// <summary>The last version that the author saw of a node; 0 for none.</summary>
     public long SeenOf(Did node)
     {
-        var tag = TagOf(node);
+        var tag = node.Tag;
         return Seen.FirstOrDefault(seen => seen.Node == tag).Version;
     }
 }

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// <param name="logs">The logs of the group's topic.</param>
 /// <param name="findLetters">Returns the logs of its dead-letter topic; null before the join.
 /// </param>
-internal sealed class MemoryGroup(RememberedLogs.Sets logs, Func<RememberedLogs.Sets?> findLetters)
+internal sealed class MemoryGroup(RememberedSets logs, Func<RememberedSets?> findLetters)
 {
     /// <summary>Until when each member is awaited.</summary>
     private readonly Dictionary<Did, TimeSpan> _answersDue = [];
@@ -32,7 +32,7 @@ internal sealed class MemoryGroup(RememberedLogs.Sets logs, Func<RememberedLogs.
 
     private MessageFrontier KnownLetters => findLetters()?.Known ?? MessageFrontier.Empty;
 
-    /// <inheritdoc cref="RememberedLogs.Sets.Add"/>
+    /// <inheritdoc cref="RememberedSets.Add"/>
     public void NoteRead(GroupPage page) => logs.Add(page);
 
     /// <summary>

@@ -159,7 +159,7 @@ internal sealed class StatusExchange(
             sender.Link,
             now - report.Age);
         foreach (var peer in Peers.Members.Where(peer => peer.Did != sender.Did
-            && peer.Did != status.Node && !status.Recipients.Contains(GroupStatus.TagOf(peer.Did))))
+            && peer.Did != status.Node && !status.Recipients.Contains(peer.Did.Tag)))
         {
             outbox.Send(peer.Link, heard.Relayed(now));
         }
@@ -213,10 +213,10 @@ internal sealed class StatusExchange(
 
         var status = own with
         {
-            Seen = [.. Statuses.Select(other => (GroupStatus.TagOf(other.Node), other.Version))],
+            Seen = [.. Statuses.Select(other => (other.Node.Tag, other.Version))],
             Recipients =
             [
-                .. Peers.Members.Select(peer => GroupStatus.TagOf(peer.Did))
+                .. Peers.Members.Select(peer => peer.Did.Tag)
                     .Take(WireLimits.GroupNodesMax),
             ],
         };
@@ -260,7 +260,7 @@ internal sealed class StatusExchange(
         public GossipMessage.GroupReport Relayed(TimeSpan now) => Report with
         {
             Age = now - At + (Status.Lifetime / RelaysMax) + TimeSpan.FromMilliseconds(1),
-            Label = StatusLabel.Of(Status),
+            Label = Status.Label,
         };
     }
 }

@@ -52,6 +52,6 @@ internal sealed class StatusSender(TopicId topic, LocalNode self, ISigner signer
         IsProgressTruncated |= isTruncated;
         _didAllFit &= !isTruncated && GroupStatusFormat.HasRoomForLosses(status.State.Lost);
         var signature = signer.Sign(GroupStatus.StatementOf(self.Network, topic, bytes));
-        return new(topic, bytes, signature, TimeSpan.Zero) { Label = StatusLabel.Of(status) };
+        return new(topic, bytes, signature, TimeSpan.Zero) { Label = status.Label };
     }
 }

@@ -39,6 +39,9 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
     /// <summary>The last eight characters, enough for a person to tell peers apart.</summary>
     internal string Tail => ToString()[^8..];
 
+    /// <summary>A short name for a node. Members are trusted not to imitate one another.</summary>
+    internal ulong Tag => BinaryPrimitives.ReadUInt64BigEndian(Key[1..]);
+
     /// <summary>
     /// Reads 33 bytes; whether the point lies on the curve is seen when it is used.
     /// </summary>

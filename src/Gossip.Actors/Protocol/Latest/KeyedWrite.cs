@@ -34,7 +34,7 @@ internal sealed class KeyedWrite(string key, long version, Dot dot, int index, P
 
     public Payload Content { get; } = content;
 
-    public bool IsDeletion { get; } = IsDeletionIn(content);
+    public bool IsDeletion { get; } = LatestHeaders.IsDeletion(content);
 
     /// <summary>In Unix milliseconds.</summary>
     public long ExpiresAt { get; } = MessageExpiry.Of(content)?.ToUnixTimeMilliseconds() ?? Never;
@@ -69,9 +69,6 @@ internal sealed class KeyedWrite(string key, long version, Dot dot, int index, P
 
     public static bool IsValidKey(string key) =>
         key.Length > 0 && Encoding.UTF8.GetByteCount(key) <= KeyBytesMax && PublishKey.IsText(key);
-
-    public static bool IsDeletionIn(Payload payload) =>
-        payload.HeaderOf(LatestHeaders.Deleted) is not null;
 
     /// <summary>Reads a message that has a key. Returns null if it is malformed.</summary>
     /// <param name="payload">The message. The write refers to its data.</param>

@@ -79,7 +79,7 @@ internal sealed class LatestState
         for (var index = 0; index < payloads.Length; index++)
         {
             var payload = payloads[index];
-            if (SnapshotPart.IsPart(payload))
+            if (LatestHeaders.IsSnapshot(payload))
             {
                 // Thousands of empty snapshots would fit into one entry, and each one would count.
                 var isSurplus = SnapshotPart.Read(payload) is { Index: 0 } && ++begunSnapshots > 1;

@@ -9,15 +9,13 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Count">The number of parts.</param>
 internal readonly record struct SnapshotPart(ulong Id, int Index, int Count)
 {
-    public const string Header = "gossip-snapshot";
+    public const string Header = LatestHeaders.Snapshot;
 
     /// <summary>Small enough that other messages do not wait long behind a part.</summary>
     public const int BytesMax = 256 * 1024;
 
     /// <summary>Limits a snapshot to 1 GiB.</summary>
     public const int CountMax = 4096;
-
-    public static bool IsPart(Payload payload) => payload.HeaderOf(Header) is not null;
 
     /// <summary>Encodes the messages of a snapshot one by one, to be written in this order.
     /// </summary>

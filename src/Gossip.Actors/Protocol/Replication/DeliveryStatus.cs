@@ -116,7 +116,7 @@ internal sealed class DeliveryStatus
         _rememberedTold = MemoryPeriod is { } period ? new(_beginnings, period) : null;
         if (!_missing.IsEmpty || !_missingTold.IsEmpty || _rememberedTold is not null)
         {
-            outbox.Tell(new GroupSignal.SlotsMissing(_topic.Id, _missingTold = _missing)
+            outbox.Tell(new Signal.SlotsMissing(_topic.Id, _missingTold = _missing)
             {
                 Remembered = _rememberedTold,
             });

@@ -15,7 +15,7 @@ internal static class WithdrawalRules
         entry is { PayloadCount: 0 } or { Header: { IsPolicy: true } or { Erases: true } }
             ? []
             : from item in entry.PayloadsInPlace.Index()
-              where !item.Item.IsErased && !SnapshotPart.IsPart(item.Item)
+              where !item.Item.IsErased && !LatestHeaders.IsSnapshot(item.Item)
                   && (topic.IsPublic || item.Item.HeaderOf(Payload.CheckpointHeader) is null)
               select (new MessageReference(entry.Id, item.Index), item.Item);
 
@@ -28,7 +28,7 @@ internal static class WithdrawalRules
     /// <param name="oldestWrite">The time in Unix milliseconds since which deletions are kept.
     /// </param>
     public static bool IsSafeToRepublish(Payload message, long oldestWrite) =>
-        message.HeaderOf(LatestHeaders.Key) is null || KeyedWrite.IsDeletionIn(message)
+        message.HeaderOf(LatestHeaders.Key) is null || LatestHeaders.IsDeletion(message)
         || (long.TryParse(
                 message.HeaderOf(LatestHeaders.Version), NumberStyles.None,
                 CultureInfo.InvariantCulture, out var version)

@@ -20,8 +20,6 @@ internal sealed class VectorClockActor(
             IsSeat = holds.Shared is { } shared ? shared.IsSeat : null,
         });
 
-    protected override void OnStarting() => acks.Tell = Effects.Router.Tell;
-
     protected override void Perform(Effect effect)
     {
         if (effect is Effect.ReportPeerHolds held)

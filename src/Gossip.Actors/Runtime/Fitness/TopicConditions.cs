@@ -493,8 +493,7 @@ internal sealed class TopicConditions(
 
         if (tracked.Report.Condition != before.Condition)
         {
-            router.Tell(
-                new GroupSignal.ConditionChanged(tracked.Topic.Id, tracked.Report.Condition));
+            router.Tell(new Signal.ConditionChanged(tracked.Topic.Id, tracked.Report.Condition));
         }
     }
 

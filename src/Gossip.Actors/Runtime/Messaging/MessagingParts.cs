@@ -21,16 +21,10 @@ internal sealed class MessagingParts
         Publisher = new(
             frame.Router, outputs.Calls, outputs.Status, KeyRecovery,
             node.Options.Sizes.PublishesMax, node);
-        Budget = new(node.Time, name => topics.Find(name) is { } topic
-            ? Publisher.WaitForAnswerAsync(topic.Id)
-            : Task.CompletedTask)
-        {
-            FindFullError = name => facts.FullTopics.TryGetValue(name, out var held)
-                ? HoldProblems.RefusalOf(held, topics)
-                : null,
-        };
+        Budget = new(node.Time, topics, facts, Publisher);
         frame.Problems.AddSource(Budget.FindProblems);
-        PeerWait = new(node, storage, outputs.ReplicationAcks, frame.Calls, explainMissingAcks);
+        PeerWait = new(
+            node, storage, outputs.ReplicationAcks, frame.Router, frame.Calls, explainMissingAcks);
         var writer = new BatchWriter(types, node.Options.Sizes, node.Clock);
         var repeats = new RepeatFinder(node, Ids, KeyRecovery, Publisher.ThrowIfClosed);
         Outgoing = new(writer, new HeaderReview(node.Logger), repeats, Publisher, PeerWait)
@@ -38,21 +32,13 @@ internal sealed class MessagingParts
             Order = seats is null ? null : Publisher.CreateOrder(seats),
         };
         Incoming = new(
-            node, storage, topics, frame.Watermarks, facts, Ids, outputs.ReaderWatch,
-            topic => new CursorCatchUp(node, conditions, topic))
-        {
-            OnResumed = new UnheldEntries(node, frame.Jobs, facts, conditions, frame.Calls).Check,
-        };
+            node, storage, topics, frame.Watermarks, facts, Ids, outputs.ReaderWatch, conditions,
+            new UnheldEntries(node, frame.Jobs, facts, conditions, frame.Calls));
 
         if (Ids.Store is { } ids)
         {
-            var upkeep = new MessageIdUpkeep(node, ids, facts.Members, frame.Connections)
-            {
-                Holds = outputs.Holds,
-                IsCatchingUp = () => topics.All.Any(topic =>
-                    conditions.LastReportOf(topic.Id).Condition
-                        is not (TopicCondition.Current or TopicCondition.WaitingForPolicy)),
-            };
+            var upkeep = new MessageIdUpkeep(
+                node, ids, facts.Members, frame.Connections, outputs.Holds, topics, conditions);
             frame.Lifecycle.OnStart(StartStage.State, stop => upkeep.BeginAsync(frame.Jobs, stop));
         }
     }

@@ -209,7 +209,7 @@ internal sealed class GroupNode
     {
         if (isMissingChanged)
         {
-            Tell(new GroupSignal.SlotsMissing(Group.Topic, Replica.Missing));
+            Tell(new Signal.SlotsMissing(Group.Topic, Replica.Missing));
         }
 
         if (_watchedAfter < Replica.Position)
@@ -288,7 +288,7 @@ internal sealed class GroupNode
         fitness.Judge();
         if (fitness.Report.Condition != before && !_world.Mutation.KeepsConditionsFromGroups)
         {
-            Tell(new GroupSignal.ConditionChanged(Group.Topic, fitness.Report.Condition));
+            Tell(new Signal.ConditionChanged(Group.Topic, fitness.Report.Condition));
         }
 
         var interval = TimeSpan.FromSeconds(_world.HasDefaultTimes ? 1 : 0.1);

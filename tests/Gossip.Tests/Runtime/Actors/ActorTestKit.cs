@@ -68,7 +68,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         var incoming = new IncomingPipeline(
             Node, Storage, Topics, Outputs.Watermarks, Outputs.Facts,
             new(Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics), Outputs.ReaderWatch,
-            topic => new CursorCatchUp(Node, conditions, topic));
+            conditions, new(Node, jobs, Outputs.Facts, conditions, Calls));
         Parts = new()
         {
             Node = Node,

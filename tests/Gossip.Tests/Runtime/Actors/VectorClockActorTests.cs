@@ -29,7 +29,7 @@ public sealed class VectorClockActorTests : ActorTestKit
         await StartWithPeerAsync();
         Router.Tell(new Signal.Advanced(News.Id, OwnLog));
         var held = Outputs.ReplicationAcks.WaitAsync(
-            News.Id, new(OwnLog.Log, 3), peers: 1, Patience, default);
+            News.Id, new(OwnLog.Log, 3), peers: 1, Patience, Router, default);
 
         Router.Tell(new Signal.Received(
             SomeLink, Peer, new GossipMessage.Heads(News.Id, [OwnLog]), Bytes: 100));
@@ -49,7 +49,7 @@ public sealed class VectorClockActorTests : ActorTestKit
             SomeLink, Peer, new GossipMessage.Heads(News.Id, [OwnLog]), Bytes: 100));
         Router.Tell(new Signal.Advanced(News.Id, OwnLog));
         var held = await Outputs.ReplicationAcks.WaitAsync(
-            News.Id, new(OwnLog.Log, 3), peers: 1, Patience, default);
+            News.Id, new(OwnLog.Log, 3), peers: 1, Patience, Router, default);
 
         Assert.Equal(Peer, Assert.Single(held));
         var changed = topic.FishForMessage<Signal.FastestPeersChanged>(_ => true, Patience);
@@ -65,7 +65,7 @@ public sealed class VectorClockActorTests : ActorTestKit
         Router.Tell(new Signal.Subscribed(SomeLink, Peer, News.Id, true));
 
         _ = Outputs.ReplicationAcks.WaitAsync(
-            News.Id, new(OwnLog.Log, 3), peers: 1, Patience, default);
+            News.Id, new(OwnLog.Log, 3), peers: 1, Patience, Router, default);
 
         var heads = Assert.IsType<GossipMessage.Heads>(session.ExpectMsg<Signal.Send>().Message);
         Assert.True(heads.AwaitsHeads);

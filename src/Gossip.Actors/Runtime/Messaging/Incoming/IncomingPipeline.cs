@@ -11,12 +11,10 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class IncomingPipeline(
     NodeContext node, StoreAccess storage, CarriedTopics topics, DeliveryWatermarks watermarks,
-    NodeFacts facts, MessageIdIndex ids, ReaderWatch watch, Func<TopicRef, ICursorCatchUp> catchUp)
+    NodeFacts facts, MessageIdIndex ids, ReaderWatch watch, TopicConditions conditions,
+    UnheldEntries unheld)
 {
     public ExpiryCheck Expiry { get; private init; } = new(node.Clock, storage);
-
-    /// <summary>Gets what a cursor covers when a reader of a durable topic resumes.</summary>
-    public Action<TopicRef, MessageFrontier>? OnResumed { get; init; }
 
     public PatternReview Patterns { get; private init; } = new(node.Logger);
 
@@ -27,10 +25,10 @@ internal sealed class IncomingPipeline(
     public IncomingPipeline Waiting(CancellationToken stop)
     {
         var waiting = storage.Waiting(node.StoreWaits, stop);
-        return new(node, waiting, topics, watermarks, facts, ids.With(waiting), watch, catchUp)
+        return new(
+            node, waiting, topics, watermarks, facts, ids.With(waiting), watch, conditions, unheld)
         {
             Expiry = new(node.Clock, waiting, Expiry),
-            OnResumed = OnResumed,
             Patterns = Patterns,
         };
     }
@@ -53,10 +51,7 @@ internal sealed class IncomingPipeline(
         };
 
     public TopicFrontiers FrontiersOf(TopicId topic) =>
-        new(storage, watermarks, facts, topic, node.Clock, node.Self.Did)
-        {
-            Node = GroupStatus.TagOf(node.Self.Did),
-        };
+        new(storage, watermarks, facts, topic, node.Clock, node.Self.Did);
 
     public MessageSelection SelectionOf(
         TopicId topic, ReadPolicy policy, CursorReader? cursor = null) =>
@@ -67,12 +62,12 @@ internal sealed class IncomingPipeline(
         TopicName name, StartAt start, CancellationToken stop)
     {
         var topic = new TopicRef(topics.IdOf(name), name);
-        var finder =
-            new StartFinder(topic, ReaderOf(topic.Id), FrontiersOf(topic.Id), catchUp(topic));
+        var catchUp = new CursorCatchUp(node, conditions, topic);
+        var finder = new StartFinder(topic, ReaderOf(topic.Id), FrontiersOf(topic.Id), catchUp);
         var found = await finder.FindAsync(start, stop).ConfigureAwait(false);
         if (found is { IsResumed: true, Cursor: { } cursor } && !name.IsInMemory)
         {
-            OnResumed?.Invoke(topic, cursor.Seen);
+            unheld.Check(topic, cursor.Seen);
         }
 
         return found;
@@ -96,10 +91,10 @@ internal sealed class IncomingPipeline(
         }
 
         var reader = ReaderOf(topic.Id, policy.PageBytes);
+        var catchUp = new CursorCatchUp(node, conditions, topic);
         var cursor = await CursorReader
-            .OpenAsync(topic, reader, FrontiersOf(topic.Id), start, node.Time, stop)
+            .OpenAsync(topic, reader, FrontiersOf(topic.Id), start, catchUp, node.Time, stop)
             .ConfigureAwait(false);
-        cursor.OnOtherBranch = catchUp(topic).WarnOfOtherBranch;
         return new(reader, cursor, SelectionOf(topic.Id, policy, cursor));
     }
 }

@@ -204,7 +204,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
         }
 
         // The deletion of a key usually has no body, and so no type.
-        if (payload.Data.IsEmpty && KeyedWrite.IsDeletionIn(payload))
+        if (payload.Data.IsEmpty && LatestHeaders.IsDeletion(payload))
         {
             reason = null;
             return null;

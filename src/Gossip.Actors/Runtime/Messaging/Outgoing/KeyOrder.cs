@@ -5,8 +5,10 @@ using Gossip.Actors.Threading;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Orders a write with a key after all that other seats have committed, by catching up before it is
-/// signed. The calls to a topic that begin meanwhile keep their places behind it. Thread-safe.
+/// The queues in which the publishes to a topic of a shared database wait until the node has caught
+/// up with that database. Only a write with a key needs this, so that it follows the writes of that
+/// key that other seats have committed. Later publishes wait behind it to keep their order.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
 /// The calls that arrive during a commit share one catch-up, and then one commit. If each caught up

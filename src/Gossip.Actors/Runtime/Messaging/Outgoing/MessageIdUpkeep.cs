@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 /// that have expired.
 /// </summary>
 internal sealed class MessageIdUpkeep(
-    NodeContext node, IMessageIdStore store, MemberHistory members, ConnectionTable connections)
+    NodeContext node, IMessageIdStore store, MemberHistory members, ConnectionTable connections,
+    RetentionHolds holds, CarriedTopics topics, TopicConditions conditions)
 {
     /// <summary>Soon enough for a node that is restarted often, and after its start.</summary>
     public static readonly TimeSpan FirstDelay = TimeSpan.FromMinutes(1);
@@ -16,9 +17,8 @@ internal sealed class MessageIdUpkeep(
     private readonly Dictionary<Did, long> _stored = [];
 
     /// <summary>Whether a topic is still arriving, and may bring the ids of old members.</summary>
-    public required Func<bool> IsCatchingUp { get; init; }
-
-    public required RetentionHolds Holds { get; init; }
+    private bool IsCatchingUp => topics.All.Any(topic => conditions.LastReportOf(topic.Id).Condition
+        is not (TopicCondition.Current or TopicCondition.WaitingForPolicy));
 
     /// <summary>Loads the history, and continues in the background until the node stops.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
@@ -70,11 +70,11 @@ internal sealed class MessageIdUpkeep(
         var window = node.Options.Retention.MessageIdWindow;
         var earliest = node.Clock.ReadRecentClocks(window).Min();
         var windowStart = earliest - (long)window.TotalMilliseconds;
-        var expiredBefore = Holds.Shared is { } shared
+        var expiredBefore = holds.Shared is { } shared
             ? await shared.FindIdWindowStartAsync(earliest, stop).ConfigureAwait(false)
             : windowStart;
         await store.ExpireIdsAsync(expiredBefore, stop).ConfigureAwait(false);
-        if (!IsCatchingUp())
+        if (!IsCatchingUp)
         {
             var authors = await store.ReadIdAuthorsAsync(stop).ConfigureAwait(false);
             members.Expire(windowStart, authors);

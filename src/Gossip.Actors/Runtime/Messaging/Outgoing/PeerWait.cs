@@ -9,7 +9,8 @@ namespace Gossip.Actors.Runtime;
 /// another node this asks repeatedly and starts comparisons.
 /// </summary>
 internal sealed class PeerWait(
-    NodeContext node, StoreAccess storage, ReplicationAcks acks, MachineCalls calls,
+    NodeContext node, StoreAccess storage, ReplicationAcks acks, SignalRouter router,
+    MachineCalls calls,
     Func<TopicId, ImmutableArray<Receipt>, int, AcknowledgementException> explainMissing)
 {
     /// <summary>A nearby peer answers within this time. Each further pause is twice as long.
@@ -61,7 +62,7 @@ internal sealed class PeerWait(
         {
             var storedIn = StoredIn(receipt);
             return receipt.Dot.Log.Author == node.Self.Did
-                ? acks.WaitAsync(storedIn, receipt.Dot, peers, timeout, stop)
+                ? acks.WaitAsync(storedIn, receipt.Dot, peers, timeout, router, stop)
                 : PollAsync(storedIn, receipt.Dot, peers, timeout, stop);
         }
     }

@@ -7,9 +7,8 @@ namespace Gossip.Actors.Runtime;
 /// Limits the memory of the publishes that have not ended. It refuses a call at once, because one
 /// that waited would keep its messages. It also refuses calls for a full topic. Thread-safe.
 /// </summary>
-/// <param name="time">The node's clock.</param>
-/// <param name="waitForCommit">Completes when the running commit of a topic has ended.</param>
-internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> waitForCommit)
+internal sealed class PublishBudget(
+    TimeProvider time, CarriedTopics topics, NodeFacts facts, Publisher publisher)
 {
     /// <summary>
     /// A message takes up to four times its size: as the caller's object, whose text is UTF-16, as
@@ -36,9 +35,6 @@ internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> wai
     /// <summary>Follows the memory that the process may use. Only tests change it.</summary>
     public long BytesMax { get; set; } =
         GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor;
-
-    /// <summary>Returns the error for a topic that is full; otherwise null.</summary>
-    public Func<TopicName, GossipException?> FindFullError { get; init; } = _ => null;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
@@ -96,10 +92,11 @@ internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> wai
         var isRefusable = !options.IsPaced && !isOwn;
 
         // A handler that could not publish would never release the entries that fill the topic.
-        if ((isRefusable || (options.IsRelayed && !isOwn)) && FindFullError(topic) is { } full
+        if ((isRefusable || (options.IsRelayed && !isOwn))
+            && facts.FullTopics.TryGetValue(topic, out var held)
             && HandlerMessageIds.Current is null)
         {
-            throw full;
+            throw HoldProblems.RefusalOf(held, topics);
         }
 
         HandlerMessageIds? handler = null;
@@ -144,7 +141,11 @@ internal sealed class PublishBudget(TimeProvider time, Func<TopicName, Task> wai
     /// <summary>A commit goes on without its caller, and keeps the messages.</summary>
     private async Task ReleaseAfterCommitAsync(Reservation call)
     {
-        await waitForCommit(call.Topic).ConfigureAwait(false);
+        if (topics.Find(call.Topic) is { } topic)
+        {
+            await publisher.WaitForAnswerAsync(topic.Id).ConfigureAwait(false);
+        }
+
         Release(call);
     }
 

@@ -14,12 +14,6 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
     private readonly Dictionary<(TopicId, LogId), Log> _logs = [];
     private bool _isStopped;
 
-    /// <summary>
-    /// Is told that publishes wait, and which peers answer first. It is called under a lock, so
-    /// that the signals keep their order, and must not block.
-    /// </summary>
-    public Action<Signal>? Tell { get; set; }
-
     /// <summary>Records which slots of a log a peer can deliver; head 0 removes its link.</summary>
     public void Claim(TopicId topic, LogId log, Link link, Did holder, long head, long first = 0)
     {
@@ -41,16 +35,21 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
     /// <summary>
     /// Returns the peers that hold an entry, as soon as there are enough or at the deadline.
     /// </summary>
+    /// <remarks>
+    /// The router is told that publishes wait, and which peers answer first. That happens under the
+    /// lock, so that the signals keep their order.
+    /// </remarks>
     public async Task<ImmutableArray<Did>> WaitAsync(
-        TopicId topic, Dot dot, int peers, TimeSpan timeout, CancellationToken stop)
+        TopicId topic, Dot dot, int peers, TimeSpan timeout, SignalRouter router,
+        CancellationToken stop)
     {
         await _room.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            var wait = Begin(topic, dot, peers);
+            var wait = Begin(topic, dot, peers, router);
             await wait.Done.WaitAsync(timeout, time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var holders = End(topic, dot.Log, wait);
+            var holders = End(topic, dot.Log, wait, router);
             stop.ThrowIfCancellationRequested();
             return holders;
         }
@@ -60,7 +59,7 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
         }
     }
 
-    private Wait Begin(TopicId topic, Dot dot, int count)
+    private Wait Begin(TopicId topic, Dot dot, int count, SignalRouter router)
     {
         var wait = new Wait(dot.Seq, count);
         lock (_gate)
@@ -81,14 +80,14 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
                 || (!log.Fastest.IsEmpty && count > log.Fastest.Length))
             {
                 (log.AskedAt, log.Fastest) = (time.GetTimestamp(), []);
-                Tell?.Invoke(new Signal.AcksAwaited(topic));
+                router.Tell(new Signal.AcksAwaited(topic));
             }
         }
 
         return wait;
     }
 
-    private ImmutableArray<Did> End(TopicId topic, LogId id, Wait wait)
+    private ImmutableArray<Did> End(TopicId topic, LogId id, Wait wait, SignalRouter router)
     {
         lock (_gate)
         {
@@ -99,7 +98,7 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
                 && !holders.SequenceEqual(log.Fastest))
             {
                 log.Fastest = holders;
-                Tell?.Invoke(new Signal.FastestPeersChanged(topic, holders));
+                router.Tell(new Signal.FastestPeersChanged(topic, holders));
             }
 
             RemoveIfUnused(topic, id);

@@ -23,6 +23,7 @@ internal sealed class CursorReader
     private readonly BranchWatch _branches;
     private readonly Dictionary<LogId, LogKey> _keys = [];
     private readonly HeadRefresh _heads;
+    private readonly ICursorCatchUp _catchUp;
     private readonly TimeProvider _time;
 
     /// <summary>Whether the store's count of missed entries is used, and not the cursor's.
@@ -39,14 +40,13 @@ internal sealed class CursorReader
 
     private CursorReader(
         TopicName name, TopicReader reader, TopicFrontiers frontiers, ReadStart start,
-        CursorTrail trail, HeadRefresh heads, TimeProvider time)
+        CursorTrail trail, HeadRefresh heads, ICursorCatchUp catchUp, TimeProvider time)
     {
         (_name, _reader, _frontiers, _trail) = (name, reader, frontiers, trail);
         (Start, _after) = (start.Offset, start.Offset.Position);
         (_covered, _reported) = (start.Cursor?.Seen, trail.Reported);
         _branches = new(frontiers, start.Cursor ?? CursorContent.Portable.Empty);
-        _heads = heads;
-        _time = time;
+        (_heads, _catchUp, _time) = (heads, catchUp, time);
 
         // In a memory topic, empty positions also stand for entries that no log shows any more.
         _isFromOffset = start.IsFromOffset || name.IsInMemory;
@@ -54,9 +54,6 @@ internal sealed class CursorReader
 
     /// <summary>The place before the first message.</summary>
     public MessageOffset Start { get; private set; }
-
-    /// <summary>Is called when the reader goes back, because a log has another branch.</summary>
-    public Action? OnOtherBranch { get; set; }
 
     /// <summary>The last position that was read or passed over.</summary>
     public long Position => _after;
@@ -71,7 +68,7 @@ internal sealed class CursorReader
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public static async Task<CursorReader> OpenAsync(
         TopicRef topic, TopicReader reader, TopicFrontiers frontiers, ReadStart start,
-        TimeProvider time, CancellationToken stop)
+        ICursorCatchUp catchUp, TimeProvider time, CancellationToken stop)
     {
         var gaps = frontiers.Gaps;
         var history = await reader.HistoryAsync(stop).ConfigureAwait(false);
@@ -99,7 +96,7 @@ internal sealed class CursorReader
             IsInMemory = topic.Name.IsInMemory,
         };
         var opened = new CursorReader(
-            topic.Name, reader, frontiers, start, new(writer, before, last), heads, time);
+            topic.Name, reader, frontiers, start, new(writer, before, last), heads, catchUp, time);
         if (start is { Cursor: { } cursor, IsFromOffset: false })
         {
             await opened.CountDeletedAsync(cursor.Seen, stop).ConfigureAwait(false);
@@ -259,7 +256,7 @@ internal sealed class CursorReader
     /// <summary>Goes back to the first entry of some logs, and passes over all others.</summary>
     private async Task ReadAgainAsync(MessageFrontier logs, CancellationToken stop)
     {
-        OnOtherBranch?.Invoke();
+        _catchUp.WarnOfOtherBranch();
         _trail = _trail.Without(logs);
         _reported = _reported.WithoutLogsOf(logs);
         _covered = _trail.Seen;

@@ -48,7 +48,7 @@ internal sealed class TopicFrontiers(
     public TimeSpan? MemoryPeriod => Delivery?.MemoryPeriod;
 
     /// <summary>A short name of this node, which outlasts the store of a memory topic.</summary>
-    public ulong Node { get; init; }
+    public ulong Node => self.Tag;
 
     private StatusView.Delivery? Delivery => facts.DeliveryOf(topic);
 

@@ -80,7 +80,7 @@ internal sealed class MessageSelection(
     {
         var payload = entry.Payloads[index];
         return !payload.IsErased && policy.Filter?.Matches(payload) != false
-            && !(policy.HidesSnapshots && SnapshotPart.IsPart(payload))
+            && !(policy.HidesSnapshots && LatestHeaders.IsSnapshot(payload))
             && !(policy.HidesGroupRetries
                 && payload.IsRepublishedIn(entry.Delivered.Entry.SignedHeader.Topic))
             && (entry.Copies is null || !HasSeenCopyOf(entry, index))
