@@ -44,5 +44,5 @@ public sealed partial class GossipNode
     internal EntityTopic EntityTopicOf(TopicName topic) => new(
         GetTopic(topic), Did, _node.StoreAccess, _node.Outputs, _node.Messaging.Publisher,
         _node.Messaging.PeerWait,
-        _node.Administration.Topics, _node.Conditions);
+        _node.Administration.Topics, _node.Conditions, Seats?.Others);
 }

@@ -7,8 +7,6 @@ public sealed partial class GossipNode
 {
     internal Runtime.ReplayedLabels Replayed => _node.Frame.Replayed;
 
-    internal Runtime.RetentionHolds Holds => _node.Outputs.Holds;
-
     /// <inheritdoc/>
     public async Task DeclareLimitsAsync(
         TopicLimits limits, CancellationToken cancellationToken = default)

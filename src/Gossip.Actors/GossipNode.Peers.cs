@@ -13,7 +13,7 @@ public sealed partial class GossipNode
     /// <summary>Null unless the node has a seat in a shared database.</summary>
     internal Remoting.ISeatAdmission? SeatAdmission => _node.Setup.Resources.Lease;
 
-    internal SeatView? SeatView => _node.Outputs.Facts.Seats;
+    internal SeatView? SeatView => Seats?.Others.View;
 
     internal bool IsOnlyInThisDatabase(TopicId topic) =>
         _node.Outputs.Facts.IsOnlyInThisDatabase(topic);

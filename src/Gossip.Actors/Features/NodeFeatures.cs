@@ -16,9 +16,9 @@ internal sealed class NodeFeatures
     {
         var (frame, messaging, conditions) = (core.Frame, core.Messaging, core.Conditions);
         var (topics, publisher) = (core.Administration.Topics, messaging.Publisher);
-        var (resources, lease) = (core.Setup.Resources, core.Setup.Resources.Lease);
-        var (peers, catchUp) = (core.Peers.Administration, core.SeatCatchUp);
+        var (resources, peers) = (core.Setup.Resources, core.Peers.Administration);
 
+        var others = OtherSeats.Add(frame, resources.Lease, conditions);
         TopicActors = TopicActors.Build(frame, messaging, topics, conditions);
         Latest = LatestTopics.Build(frame, conditions, core.Gates, publisher, TopicActors.AreIn);
         MemberTopics.AddTo(frame, topics, Latest);
@@ -28,25 +28,19 @@ internal sealed class NodeFeatures
         Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
         Groups = GroupParts.Build(
             frame, messaging, topics, conditions, core.Peers.Expectations,
-            (IPeerFloors?)Viewer ?? core.Copies, catchUp);
+            (IPeerFloors?)Viewer ?? core.Copies, others);
         GroupsInCore.AddTo(frame, Groups, resources.Signer);
         Backlogs = new(frame.Storage, frame.Watermarks, frame.Facts, frame.Node.Time);
         Fleet = new(frame, core.Administration, Latest, Backlogs);
         Removal = new(
             frame, topics, publisher, TopicActors, Groups, core.Copies, Latest, Withdrawals);
-        if (lease is not null)
-        {
-            SeatImport.AddTo(frame, lease, catchUp!);
-            Seats = SeatUpkeep.Build(
-                frame, lease, resources.SeatTransport, catchUp!, peers, topics, Removal.Leaving,
-                Latest, Groups.Directory);
-            StrandedMessages.AddTo(frame, lease.Registry);
-        }
-
+        Seats = SeatUpkeep.Add(
+            frame, others, resources.SeatTransport, peers, topics, Removal.Leaving, Latest,
+            Groups.Directory);
         Viewer?.AddTo(frame, publisher, topics, Removal.Leaving, Groups, resources.Signer);
-        HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster);
+        HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster, others);
         Growth = UnlimitedGrowth.Build(frame, Latest);
-        SeatRetention.AddTo(frame, Seats, TopicActors, Latest, Groups.Directory, Removal.Checks);
+        SeatRetention.AddTo(frame, others, TopicActors, Latest, Groups.Directory, Removal.Checks);
 
         // These are built on the public API.
         ConsumerGroups = new(node, frame.Node, frame.Storage, frame.Topics, Groups);

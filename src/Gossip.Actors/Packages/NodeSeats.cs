@@ -5,7 +5,7 @@ using Gossip.Actors.Threading;
 namespace Gossip.Actors.Packages;
 
 /// <summary>
-/// Lets a package catch up with a shared database; see <see cref="ISeatCatchUp"/>. Without one,
+/// Lets a package catch up with a shared database; see <see cref="SeatCatchUp"/>. Without one,
 /// nothing waits.
 /// </summary>
 internal static class NodeSeats

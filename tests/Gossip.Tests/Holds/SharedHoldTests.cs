@@ -115,7 +115,7 @@ public sealed class SharedHoldTests(PostgresServer server)
         var audit = await StartAsync("audit", Brief);
         await audit.AttachAsync(
             Orders, "broken", () => new Broken(), new() { OnFailure = FailurePolicy.StayParked });
-        var (topic, holds) = (shop.IdOf(Topic), shop.Holds.Shared!);
+        var (topic, holds) = (shop.IdOf(Topic), shop.Seats!.Others.Holds);
         await UntilTermsAsync(shop, terms => terms.Limits.IsBounded && terms.ActorHolds.Any());
         await holds.ApplyAsync(new(topic, []), holds.ClockJumps, default);
 
@@ -172,7 +172,7 @@ public sealed class SharedHoldTests(PostgresServer server)
         TopicTerms? terms = null;
         await Cluster.UntilAsync(
             async () => isReached(
-                terms = await node.Holds.Shared!.ReadAsync(node.IdOf(Topic), default)),
+                terms = await node.Seats!.Others.Holds.ReadAsync(node.IdOf(Topic), default)),
             () => "The seats have not stored the expected terms.");
         return terms!;
     }

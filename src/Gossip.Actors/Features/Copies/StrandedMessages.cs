@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// A peer promptly confirms only what this instance has written. So each instance judges the
 /// entries of its own run, and leaves a <see cref="ServiceGap"/> for those that stop after it.
 /// </remarks>
-internal sealed partial class StrandedMessages(NodeFrame frame, ISeatRegistry registry)
+internal sealed partial class StrandedMessages(NodeFrame frame, OtherSeats seats)
 {
     /// <summary>A round shows a service what it lacks, and the next one what it has fetched.
     /// </summary>
@@ -29,9 +29,9 @@ internal sealed partial class StrandedMessages(NodeFrame frame, ISeatRegistry re
     private readonly NodeContext _node = frame.Node;
     private readonly NodeFacts _facts = frame.Facts;
 
-    public static void AddTo(NodeFrame frame, ISeatRegistry registry)
+    public static void AddTo(NodeFrame frame, OtherSeats seats)
     {
-        var stranded = new StrandedMessages(frame, registry);
+        var stranded = new StrandedMessages(frame, seats);
         frame.Lifecycle.OnStop(StopStage.Handover, stop => stop.WaitAsync(Task.WhenAny(
             stranded.RunAsync(stop.HandoverDeadline).IgnoreFailureAsync(),
             frame.System.WhenTerminated)));
@@ -45,7 +45,7 @@ internal sealed partial class StrandedMessages(NodeFrame frame, ISeatRegistry re
 
     private async Task RunAsync(CancellationToken deadline)
     {
-        if (!_node.Options.HasSeatlessMembers || _facts.Outside is not { } notes)
+        if (!_node.Options.HasSeatlessMembers || seats.Outside is not { } notes)
         {
             return;
         }
@@ -70,7 +70,7 @@ internal sealed partial class StrandedMessages(NodeFrame frame, ISeatRegistry re
             from lack in lacks
             from log in lack.Sole.Slots
             select new ServiceGap(lack.Topic.Id, lack.Service, log.Key, log.Value[0].First);
-        var today = OutsideContacts.DayOf(_facts.Seats!.List.ServerTime);
+        var today = OutsideContacts.DayOf(seats.View!.List.ServerTime);
         if (notes.PlanGaps([.. gaps], today) is { IsEmpty: false } changes)
         {
             await TryChangeAsync(changes, deadline).ConfigureAwait(false);
@@ -82,7 +82,7 @@ internal sealed partial class StrandedMessages(NodeFrame frame, ISeatRegistry re
     private async Task<T?> TryAsync<T>(Func<Task<T>> ask, CancellationToken deadline)
         where T : class
     {
-        if (_facts.Seats?.IsCutOff(_node.Now.Elapsed) != false)
+        if (seats.View?.IsCutOff(_node.Now.Elapsed) != false)
         {
             return null;
         }
@@ -100,7 +100,7 @@ internal sealed partial class StrandedMessages(NodeFrame frame, ISeatRegistry re
     private Task<OutsideContacts?> TryChangeAsync(NoteChanges changes, CancellationToken stop) =>
         TryAsync(
             async () => new OutsideContacts(
-                await registry.ChangeNotesAsync(changes, stop).ConfigureAwait(false),
+                await seats.Lease.Registry.ChangeNotesAsync(changes, stop).ConfigureAwait(false),
                 _node.Options),
             stop);
 

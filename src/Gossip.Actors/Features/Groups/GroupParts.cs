@@ -43,7 +43,7 @@ internal sealed class GroupParts
     public required IPeerFloors Peers { get; init; }
 
     /// <summary>Null unless the node has a seat in a shared database.</summary>
-    public ISeatCatchUp? Seats { get; init; }
+    public SeatCatchUp? Seats { get; init; }
 
     /// <inheritdoc cref="GroupCoordinator.Seats"/>
     public Func<SeatList?> ListSeats { get; init; } = () => null;
@@ -71,15 +71,15 @@ internal sealed class GroupParts
     public static GroupParts Build(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
         TopicConditions conditions, IPeerExpectations expectations, IPeerFloors peers,
-        ISeatCatchUp? seats)
+        OtherSeats? seats)
     {
         var groups = new GroupParts(
             frame.Node, frame.Jobs, frame.Storage, frame.Watermarks, frame.Topics, administration,
             messaging.Publisher, frame.Calls, messaging.Incoming, conditions, expectations)
         {
             Peers = peers,
-            Seats = seats,
-            ListSeats = () => frame.Facts.Seats?.List,
+            Seats = seats?.CatchUp,
+            ListSeats = () => seats?.View?.List,
         };
         var (directory, lifecycle) = (groups.Directory, frame.Lifecycle);
         frame.Problems.AddSource(directory.FindProblems);
@@ -87,7 +87,7 @@ internal sealed class GroupParts
         frame.Problems.AddNotices(() => directory.All.SelectMany(g => groups.NoticesOf(g.View)));
         frame.Problems.AddSource(() => directory.Workers
             .Select(worker => worker.MissingKeys
-                .FindProblem(worker.Id.Name, worker.Topic, frame.Facts.Seats?.List))
+                .FindProblem(worker.Id.Name, worker.Topic, seats?.View?.List))
             .OfType<NodeProblem>());
         frame.Rollbacks.IsHandledBeyond = directory.IsHandledBeyond;
         lifecycle.OnStop(StopStage.Handlers, stop => directory.LeaveAllAsync(stop.Plan));

@@ -5,25 +5,25 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Finds what the groups, named subscriptions and topic actors have not finished.
 /// </summary>
-internal sealed class ConsumerHolders(NodeFrame frame, GroupParts groups, TopicActors actors)
+internal sealed class ConsumerHolders(
+    NodeFrame frame, GroupParts groups, TopicActors actors, OtherSeats? others)
 {
     private readonly NodeFacts _facts = frame.Facts;
     private readonly StoreAccess _storage = frame.Storage;
-    private readonly RetentionHolds _holds = frame.Outputs.Holds;
     private readonly SubscriptionReaders _leases = frame.Outputs.Readers;
     private readonly ReaderWatch _readers = frame.Outputs.ReaderWatch;
 
     public async Task<List<Sighting>> ListAsync(HolderSurvey survey, CancellationToken stop)
     {
         var topic = survey.Topic.Id;
-        if (_holds.Shared?.Find(topic) is not { } terms)
+        if (others?.Holds.Find(topic) is not { } terms)
         {
             return [.. ListGroups(survey), .. ListSubscriptions(survey), .. ListActors(survey)];
         }
 
         // Only the database knows the groups of an application that is not running.
-        await groups.Seats!.MergeGroupsAsync(topic).WaitAsync(stop).ConfigureAwait(false);
-        var (store, seats) = ((SharedStore)_storage.Features.Database!, terms.ListApplications());
+        await others.CatchUp.MergeGroupsAsync(topic).WaitAsync(stop).ConfigureAwait(false);
+        var (store, seats) = (others.Store, terms.ListApplications());
         var places = await store
             .AskAsync(session => SeatSubscriptions.ReadPlaces(session, topic, seats), stop)
             .ConfigureAwait(false);

@@ -4,10 +4,11 @@ namespace Gossip.Actors.Runtime;
 internal static class HolderParts
 {
     public static void AddTo(
-        NodeFrame frame, GroupParts groups, TopicActors actors, SiteRoster roster)
+        NodeFrame frame, GroupParts groups, TopicActors actors, SiteRoster roster,
+        OtherSeats? seats)
     {
-        var consumers = new ConsumerHolders(frame, groups, actors);
-        var peers = new PeerHolders(frame, roster);
+        var consumers = new ConsumerHolders(frame, groups, actors, seats);
+        var peers = new PeerHolders(frame, roster, seats?.Holds);
         var list = frame.Outputs.Holds.Holders = new(
             frame.Node, frame.Storage.Store, frame.Topics, [consumers.ListAsync, peers.ListAsync]);
         frame.Problems.AddSource(() => HoldProblems.List(frame.Facts.Held, frame.Topics));

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// Finds what a site, an archive or any peer at all has not received. A connected peer claims what
 /// it has. For one that is away, the position up to which it had everything is stored.
 /// </summary>
-internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster)
+internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster, SharedHolds? shared)
 {
     /// <summary>The position of a peer that does not replicate the topic.</summary>
     private const long WantsNothing = long.MaxValue;
@@ -20,7 +20,6 @@ internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster)
     private readonly IEntryStore _store = frame.Storage.Store;
     private readonly MachineCalls _calls = frame.Calls;
     private readonly HubTopics _hub = frame.HubTopics;
-    private readonly RetentionHolds _holds = frame.Outputs.Holds;
     private readonly PeerHistory _history = frame.Outputs.PeerHistory;
 
     public async Task<List<Sighting>> ListAsync(HolderSurvey survey, CancellationToken stop)
@@ -38,7 +37,7 @@ internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster)
     {
         var name = survey.Topic.Name;
         var isOfFleet = !name.IsPublic && _hub.Contains(name);
-        var ofSeats = _holds.Shared?.Find(survey.Topic.Id)?.Seats
+        var ofSeats = shared?.Find(survey.Topic.Id)?.Seats
             .SelectMany(seat => seat.Terms?.Archives ?? []);
         foreach (var archive in _node.Options.Retention.Archives.Union(ofSeats ?? [])
             .Where(did => did != _node.Self.Did && survey.Report.Readers.Allow(did)))
@@ -76,12 +75,12 @@ internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster)
         }
     }
 
-    private bool IsSeat(Did key) => _holds.Shared?.IsSeat(key) == true;
+    private bool IsSeat(Did key) => shared?.IsSeat(key) == true;
 
     private bool IsOwn(HolderSurvey survey, Did author) =>
         author == _node.Self.Did || survey.Report.FormerKeys.Contains(author) || IsSeat(author);
 
-    private bool MayHavePeers(TopicId topic) => _holds.Shared is { } shared
+    private bool MayHavePeers(TopicId topic) => shared is not null
         ? shared.Find(topic)?.Seats.Any(HasOutsidePeers) == true
         : !_history.IsEmpty || !_facts.Peers.IsEmpty;
 
@@ -91,7 +90,7 @@ internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster)
     /// <summary>Finds a peer that may replicate a topic, but is not connected.</summary>
     private (bool Exists, Did? Key) FindAway(HolderSurvey survey)
     {
-        if (_holds.Shared?.Find(survey.Topic.Id) is { } terms && !HasOutsidePeers(terms.Own))
+        if (shared?.Find(survey.Topic.Id) is { } terms && !HasOutsidePeers(terms.Own))
         {
             // The instances that have such peers find out, and store the result.
             return (true, null);

@@ -23,6 +23,7 @@ internal sealed class SeatImport : ITopicPreparation
     private const int AttemptsMax = 3;
 
     private readonly NodeFrame _frame;
+    private readonly OtherSeats _others;
     private readonly SeatLease _lease;
     private readonly SharedStore _store;
     private readonly SharedDatabase _database;
@@ -46,13 +47,15 @@ internal sealed class SeatImport : ITopicPreparation
     /// <summary>The old seats for which nobody waited when the last pass began.</summary>
     private volatile ImmutableHashSet<SeatClaim> _away = [];
 
-    private SeatImport(
-        NodeFrame frame, SeatLease lease, SharedStore store, SharedDatabase database, SeatUser user)
+    private SeatImport(NodeFrame frame, OtherSeats others, SharedDatabase database, SeatUser user)
     {
-        (_frame, _lease, _store, _database, _user) = (frame, lease, store, database, user);
-        _turns = new(database, new(database));
+        (_frame, _others, _lease, _store) = (frame, others, others.Lease, others.Store);
+        (_database, _user, _turns) = (database, user, new(database, new(database)));
         _seats = new(_turns.Session, user);
     }
+
+    /// <summary>Rises when the import may have added topics to old seats.</summary>
+    public long Listings { get; private set; }
 
     private NodeContext Node => _frame.Node;
 
@@ -61,34 +64,26 @@ internal sealed class SeatImport : ITopicPreparation
     private List<Seat> Old => [.. _lease.List.Seats.Where(_lease.List.IsOld)];
 
     private IEnumerable<Seat> Away =>
-        _frame.Facts.Seats is { } view ? view.Away.Where(view.List.IsOld) : [];
+        _others.View is { } view ? view.Away.Where(view.List.IsOld) : [];
 
-    /// <summary>Returns null unless the node uses a shared store in PostgreSQL.</summary>
-    public static void AddTo(NodeFrame frame, SeatLease lease, SeatCatchUp catchUp)
+    /// <summary>Returns null unless the database is in PostgreSQL.</summary>
+    public static SeatImport? Create(NodeFrame frame, OtherSeats others) =>
+        others.Lease.Registry is PostgresSeatRegistry registry
+            ? new(frame, others, registry.Database, registry.User)
+            : null;
+
+    public void AddToNode()
     {
-        if (frame.Storage.Features.Database is not SharedStore store
-            || lease.Registry is not PostgresSeatRegistry registry)
-        {
-            return;
-        }
-
-        var import = new SeatImport(frame, lease, store, registry.Database, registry.User);
-        frame.Roles.Add<ITopicPreparation>(import);
-        catchUp.WaitForImport = import.WaitForAbsentSeatsAsync;
-        frame.Lifecycle.OnStart(StartStage.Store, import.BeginAsync);
-        frame.Lifecycle.OnStart(StartStage.CatchUp, () => frame.Jobs.Start(new(
-            "seat-import", "The node cannot import a seat of an earlier release",
-            stop => import.PassAsync(catchUp.MergeGroupsAsync, stop))
+        _frame.Roles.Add<ITopicPreparation>(this);
+        _frame.Lifecycle.OnStart(StartStage.Store, BeginAsync);
+        _frame.StartJobAt(StartStage.CatchUp, new(
+            "seat-import", "The node cannot import a seat of an earlier release", PassAsync)
         {
             ProblemCode = NodeProblemCodes.SeatUnreadable,
             Interval = SeatLease.RenewalInterval,
             RetryDelay = SeatLease.RenewalInterval,
-        }));
-        frame.Lifecycle.OnStop(StopStage.Close, _ =>
-        {
-            import._turns.Dispose();
-            return Task.CompletedTask;
         });
+        _frame.Lifecycle.OnStop(StopStage.Close, _turns.Dispose);
     }
 
     /// <summary>Completes a topic that has just started, before anything reads it.</summary>
@@ -182,7 +177,7 @@ internal sealed class SeatImport : ITopicPreparation
             var missing = holders.Where(all => !all.All(IsJoined)).Select(all => all.ToList());
             await CopyAsync([.. missing], stop).ConfigureAwait(false);
             (_holders, _listed) = (holders, listed);
-            _frame.Facts.Imports++;
+            Listings++;
 
             bool IsJoined(OldTopic old) => joined.Contains((old.Seat.Id, old.Note));
 
@@ -241,7 +236,7 @@ internal sealed class SeatImport : ITopicPreparation
     /// <returns>The seats of which something is still missing.</returns>
     private async Task<List<OldTopic>> MergeAsync(TopicId topic, CancellationToken stop)
     {
-        var view = _frame.Facts.Seats!;
+        var view = _others.View!;
         var all = await _turns.RunAsync(() => _holders[topic].Select(ReadSource).ToList(), stop)
             .ConfigureAwait(false);
         all.FindAll(source => source.Topic is null).ForEach(NoteMerged);
@@ -346,9 +341,11 @@ internal sealed class SeatImport : ITopicPreparation
             .WaitAsync(stop).ConfigureAwait(false);
     }
 
-    /// <summary>An instance that has ended may have left its last messages only in its seat.
+    /// <summary>
+    /// Completes when the old seats that are away have been imported. An instance that has ended
+    /// may have left its last messages only in its seat.
     /// </summary>
-    private async Task WaitForAbsentSeatsAsync()
+    public async Task WaitForAbsentSeatsAsync()
     {
         var deadline = Node.Now.Elapsed + Node.Options.Times.CatchUpTimeout;
         for (var next = _passes.Next;
@@ -363,13 +360,13 @@ internal sealed class SeatImport : ITopicPreparation
 
     /// <summary>A running old instance sends its messages as a peer, so its seat is left alone.
     /// </summary>
-    private async Task PassAsync(Func<TopicId, Task> mergeGroups, CancellationToken stop)
+    private async Task PassAsync(CancellationToken stop)
     {
         var away = Away.ToList();
         try
         {
             await CopyNewTopicsAsync(stop).ConfigureAwait(false);
-            await Attempts.RunEachAsync(away, seat => FinishAsync(seat, mergeGroups, stop))
+            await Attempts.RunEachAsync(away, seat => FinishAsync(seat, stop))
                 .ConfigureAwait(false);
         }
         catch (StoreException)
@@ -384,8 +381,7 @@ internal sealed class SeatImport : ITopicPreparation
         }
     }
 
-    private async Task FinishAsync(
-        Seat seat, Func<TopicId, Task> mergeGroups, CancellationToken stop)
+    private async Task FinishAsync(Seat seat, CancellationToken stop)
     {
         if (_listed.GetValueOrDefault(seat.Id).Topics is not { } topics)
         {
@@ -400,7 +396,7 @@ internal sealed class SeatImport : ITopicPreparation
             return;
         }
 
-        var isVacant = _frame.Facts.Seats!.Vacant.Any(vacant => vacant.Claim == seat.Claim);
+        var isVacant = _others.View!.Vacant.Any(vacant => vacant.Claim == seat.Claim);
         var open = topics.FindAll(old => _frame.Topics.IsReady(old.Ref.Name)
             && _merged.GetValueOrDefault((seat.Id, old.Ref.Id)) != (stamp, isVacant));
         await Attempts.RunEachAsync(open, CompleteAsync).ConfigureAwait(false);
@@ -413,7 +409,7 @@ internal sealed class SeatImport : ITopicPreparation
         async Task CompleteAsync(OldTopic old)
         {
             var incomplete = await MergeAsync(old.Ref.Id, stop).ConfigureAwait(false);
-            await mergeGroups(old.Ref.Id).ConfigureAwait(false);
+            await _others.CatchUp.MergeGroupsAsync(old.Ref.Id).ConfigureAwait(false);
             if (incomplete.Exists(other => other.Seat.Id == seat.Id))
             {
                 throw new StoreException(

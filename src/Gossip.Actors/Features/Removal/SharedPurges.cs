@@ -7,9 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// A purge in a shared store deletes the entries for all applications. This class finds what the
 /// other seats would lose, as <see cref="RemovalChecks"/> does for this one.
 /// </summary>
-internal sealed class SharedPurges(
-    StoreAccess storage, SharedStore store, NodeFacts facts, SharedHolds shared,
-    ISeatCatchUp catchUp)
+internal sealed class SharedPurges(StoreAccess storage, OtherSeats others)
 {
     private const string SideEffectsPrefix = "effects/";
 
@@ -26,10 +24,10 @@ internal sealed class SharedPurges(
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task CatchUpAsync(TopicId topic)
     {
-        if (catchUp.Covers(topic))
+        if (others.CatchUp.Covers(topic))
         {
-            await catchUp.CatchUpAsync(topic).ConfigureAwait(false);
-            await catchUp.MergeGroupsAsync(topic).ConfigureAwait(false);
+            await others.CatchUp.CatchUpAsync(topic).ConfigureAwait(false);
+            await others.CatchUp.MergeGroupsAsync(topic).ConfigureAwait(false);
         }
     }
 
@@ -47,14 +45,15 @@ internal sealed class SharedPurges(
     {
         var terms = await ReadAsync(topic, stop).ConfigureAwait(false);
         var rows = await storage
-            .AskAsync(_ => store.AskAsync(s => SqlSeatTerms.ReadSubscriptions(s, topic), stop))
+            .AskAsync(
+                _ => others.Store.AskAsync(s => SqlSeatTerms.ReadSubscriptions(s, topic), stop))
             .ConfigureAwait(false);
         var running = terms.Seats.Where(seat => seat.IsRunning).ToList();
         var subscriptions =
             from row in rows
-            where row.Seat != facts.Seats!.Own.Id && !RemovalMarks.IsMark(row.Reader.Name)
+            where row.Seat != others.View!.Own.Id && !RemovalMarks.IsMark(row.Reader.Name)
                 && !RetentionHolds.IsAnyHold(row.Reader.Name)
-            let application = facts.Seats!.List.Find(row.Seat)?.Application
+            let application = others.View!.List.Find(row.Seat)?.Application
             group row by (Application: application, row.Reader.Name) into seats
             select (seats.Key.Application, seats.Key.Name, Position: FindPosition(seats));
 
@@ -81,8 +80,8 @@ internal sealed class SharedPurges(
         long? FindPosition(
             IGrouping<(string? Application, string Name), (long Seat, ConsumerOffset Reader)> seats)
         {
-            var own = rows.Where(row => row.Seat == facts.Seats!.Own.Id
-                && seats.Key == (facts.Seats.Own.Application, row.Reader.Name));
+            var own = rows.Where(row => row.Seat == others.View!.Own.Id
+                && seats.Key == (others.View.Own.Application, row.Reader.Name));
             return seats.Key.Name.StartsWith(SideEffectsPrefix, StringComparison.Ordinal)
                 ? seats.Min(row => row.Reader.Position)
                 : seats.Where(row => running.Exists(seat => seat.Id == row.Seat))
@@ -92,11 +91,11 @@ internal sealed class SharedPurges(
     }
 
     private Task<TopicTerms> ReadAsync(TopicId topic, CancellationToken stop) =>
-        storage.AskAsync(_ => shared.ReadAsync(topic, stop));
+        storage.AskAsync(_ => others.Holds.ReadAsync(topic, stop));
 
     private string? FindRefusal(TopicSeat seat) => seat.Stored switch
     {
-        null when seat.Application == facts.Seats!.Own.Application => null,
+        null when seat.Application == others.View!.Own.Application => null,
         null when seat.IsRunning =>
             "an instance of another application has just joined it. Try again in a few seconds",
         null => $"it is unknown whether '{seat.Application}' protects it. Start that application, "

@@ -22,6 +22,8 @@ internal sealed class ApplicationTopics(
     /// <summary>The state of the seats when their topics were last followed completely.</summary>
     private (long, SeatClaim, long, bool)[]? _followed;
 
+    public required SeatImport? Import { private get; init; }
+
     private NodeContext Node => frame.Node;
 
     private SeatTopics Joins => field ??= new(frame, administration, latest, IsBeingLeft);
@@ -34,7 +36,7 @@ internal sealed class ApplicationTopics(
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task FollowAsync(CancellationToken stop)
     {
-        var (list, imports) = (watch.View.List, frame.Facts.Imports);
+        var (list, imports) = (watch.View.List, Import?.Listings ?? 0);
         (long, SeatClaim, long, bool)[] state =
         [
             .. from seat in list.Seats

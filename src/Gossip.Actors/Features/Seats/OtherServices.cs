@@ -4,11 +4,13 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Follows which other services an instance with a seat reaches. It logs them, keeps
-/// <see cref="NodeFacts.Outside"/> up to date, and reports those that it cannot reach by mistake.
+/// Records which members outside the database an instance meets, in the notes of
+/// <see cref="OtherSeats.Outside"/>. It also logs the applications that the instance reaches, and
+/// reports the addresses that refuse it or have never answered.
 /// </summary>
 internal sealed class OtherServices(
-    NodeContext node, SeatLease lease, NodeFacts facts, CarriedTopics topics, PeerProblems refusals)
+    NodeContext node, OtherSeats seats, NodeFacts facts, CarriedTopics topics,
+    PeerProblems refusals)
 {
     private const string JobName = "other-services";
 
@@ -48,7 +50,7 @@ internal sealed class OtherServices(
                 yield return DescribeRefusal(target.Address, refusal);
             }
             else if (node.Options.Bootstrap.Contains(target.Address)
-                && facts.Outside?.HasAnswered(target.Address) == false
+                && seats.Outside?.HasAnswered(target.Address) == false
                 && target.Successes == 0 && node.Now.Elapsed > node.Options.Times.CatchUpTimeout)
             {
                 yield return DescribeSilence(target);
@@ -79,7 +81,7 @@ internal sealed class OtherServices(
         LogApplications();
 
         // The renewal of the seat reports a database that is unreachable.
-        if (facts is { Outside: { } known, Seats: { } view } && !view.IsCutOff(node.Now.Elapsed))
+        if (seats is { Outside: { } known, View: { } view } && !view.IsCutOff(node.Now.Elapsed))
         {
             var today = OutsideContacts.DayOf(view.List.ServerTime);
             var changes = known.Plan(DescribeContacts(), today);
@@ -93,8 +95,9 @@ internal sealed class OtherServices(
 
     private async Task ChangeNotesAsync(NoteChanges changes, CancellationToken stop)
     {
-        var notes = await lease.Registry.ChangeNotesAsync(changes, stop).ConfigureAwait(false);
-        facts.Outside = new(notes, node.Options);
+        var notes = await seats.Lease.Registry.ChangeNotesAsync(changes, stop)
+            .ConfigureAwait(false);
+        seats.Outside = new(notes, node.Options);
         _readAt = node.Now.Elapsed;
     }
 
@@ -122,7 +125,7 @@ internal sealed class OtherServices(
             select note;
         HashSet<string> seen =
             [.. members.Select(OutsideContacts.NameMember), .. answered, .. own, .. shared];
-        if (facts.RemembersSeatlessMember && node.Now.Elapsed > node.Options.Times.RedialWait)
+        if (seats.RemembersSeatlessMember && node.Now.Elapsed > node.Options.Times.RedialWait)
         {
             seen.Add(OutsideContacts.Watch);
         }
@@ -132,6 +135,7 @@ internal sealed class OtherServices(
 
     private void LogApplications()
     {
+        var lease = seats.Lease;
         var here = lease.List.Seats.Where(seat => seat.Application != lease.Application)
             .Select(seat => $"'{seat.Application}' in this database");
         var elsewhere = facts.Connected.Select(peer => peer.Service).OfType<ServiceId>()

@@ -9,8 +9,8 @@ namespace Gossip.Actors.Runtime;
 /// longer keep their entries.
 /// </summary>
 internal sealed partial class RetiredApplications(
-    NodeContext node, StoreAccess storage, SharedStore store, SeatLease lease, NodeFacts facts,
-    TopicLeaving leaving)
+    NodeContext node, StoreAccess storage, SharedStore store, SeatLease lease, SeatWatch watch,
+    NodeFacts facts, TopicLeaving leaving)
 {
     /// <summary>A few topics show what is at stake, and there can be thousands.</summary>
     private const int NamesMax = 5;
@@ -21,7 +21,7 @@ internal sealed partial class RetiredApplications(
     public async Task<int> ForgetAsync(string application, bool force, CancellationToken stop)
     {
         await storage.DoAsync(_ => lease.RefreshAsync(stop)).ConfigureAwait(false);
-        var view = facts.Seats! with { List = lease.List };
+        var view = watch.View with { List = lease.List };
         var seats = view.List.Seats.Where(seat => seat.Application == application).ToList();
         ThrowUnlessRetired(application, seats, view);
         var topics = await storage

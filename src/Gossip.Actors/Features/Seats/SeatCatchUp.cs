@@ -6,15 +6,16 @@ using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Catches up by following a topic in the store that all seats share.</summary>
+/// <summary>
+/// Brings a topic up to date with what the other seats have written: the node has caught up when it
+/// has delivered all that the database had when it asked. See docs/internals/seats.md. Thread-safe.
+/// </summary>
 /// <remarks>
 /// Callers that can wait catch up themselves. A job does it for the others: for readiness after a
 /// start or a join, and for a step that polls its gate.
 /// </remarks>
-internal sealed class SeatCatchUp(
-    NodeContext node, SeatLease lease, SeatGroups groups, NodeFacts facts, MachineCalls calls,
-    CarriedTopics topics, TopicConditions conditions)
-    : ISeatCatchUp, ITopicPreparation
+internal sealed class SeatCatchUp(NodeFrame frame, OtherSeats seats, TopicConditions conditions)
+    : ITopicPreparation
 {
     /// <summary>The job catches up once a second for a step that waits.</summary>
     private static readonly TimeSpan CurrentFor = 2 * SeatLease.RenewalInterval;
@@ -25,24 +26,18 @@ internal sealed class SeatCatchUp(
     private readonly Dictionary<Followed, Task> _open = [];
     private readonly Lock _gate = new();
     private readonly Pulse _openings = new();
-    private readonly SharedQuestion<SeatList> _list = new(_ => lease.Registry.ListAsync(default));
+    private readonly NodeContext _node = frame.Node;
+    private readonly SharedQuestion<SeatList> _list =
+        new(_ => seats.Lease.Registry.ListAsync(default));
 
-    /// <summary>Completes when the seats of an earlier release that are away have been imported.
-    /// </summary>
-    public Func<Task> WaitForImport { private get; set; } = () => Task.CompletedTask;
+    private readonly SeatGroups _groups =
+        new(frame.Node, seats.Store, frame.Topics, frame.Router, frame.Outputs.Calls);
 
-    public static SeatCatchUp Build(NodeFrame frame, SeatLease lease, TopicConditions conditions)
-    {
-        var (node, topics) = (frame.Node, frame.Topics);
-        var store = (SharedStore)frame.Storage.Features.Database!;
-        var groups = new SeatGroups(node, store, topics, frame.Router, frame.Outputs.Calls);
-        var catchUp =
-            new SeatCatchUp(node, lease, groups, frame.Facts, frame.Calls, topics, conditions);
-        frame.Roles.Add<ITopicPreparation>(catchUp);
-        return catchUp;
-    }
-
+    /// <summary>Whether the node catches up in a topic that it has joined.</summary>
     public bool Covers(TopicId topic) => _followed.ContainsKey(topic);
+
+    public SiblingStage StageOf(TopicId topic) =>
+        _followed.GetValueOrDefault(topic)?.Stage ?? SiblingStage.NotUsed;
 
     public void CheckJoin(TopicName topic) => SeatLease.ThrowIfOwned(topic);
 
@@ -50,7 +45,7 @@ internal sealed class SeatCatchUp(
     {
         if (IsShared(topic.Name))
         {
-            SetStage(_followed[topic.Id] = new(topic), SeatStage.Asking);
+            _followed[topic.Id] = new(topic);
         }
     }
 
@@ -65,13 +60,11 @@ internal sealed class SeatCatchUp(
         return Task.CompletedTask;
     }
 
-    /// <param name="jobs">The node's jobs.</param>
-    /// <param name="nextView">Completes about every second while the database works.</param>
-    public void Start(NodeJobs jobs, Func<Task> nextView) => jobs.Start(new(
+    public void Start() => frame.Jobs.Start(new(
         "seat-catch-up", "The node cannot catch up with its database", _ => AttemptOpenAsync())
     {
         Area = ProblemArea.Topic,
-        NextChange = () => Task.WhenAny(_openings.Next, nextView()),
+        NextChange = () => Task.WhenAny(_openings.Next, seats.NextView),
     });
 
     /// <summary>
@@ -80,37 +73,28 @@ internal sealed class SeatCatchUp(
     /// </summary>
     public async Task WaitForFirstAsync(CancellationToken stop)
     {
-        var timeout = node.Options.Times.CatchUpTimeout;
-        using var deadline = new CancellationTokenSource(timeout, node.Time);
+        var timeout = _node.Options.Times.CatchUpTimeout;
+        using var deadline = new CancellationTokenSource(timeout, _node.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
         var first = Task.WhenAll(_followed.Values.Select(followed => followed.FirstEnded.Task));
         await first.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
     }
 
+    /// <inheritdoc cref="ISiblings.CatchUpAsync"/>
     public Task CatchUpAsync(TopicId topic) =>
         _followed.TryGetValue(topic, out var followed) ? FollowAsync(followed) : Task.CompletedTask;
 
-    public async Task<bool> TryCatchUpAsync(TopicId topic, CancellationToken stop)
-    {
-        try
-        {
-            await CatchUpAsync(topic).ObserveFailure().WaitAsync(stop).ConfigureAwait(false);
-            return true;
-        }
-        catch (GossipException e) when (e.InnerException is StoreException)
-        {
-            return false;
-        }
-    }
-
+    /// <summary>Merges the progress that the other seats have stored for the topic's groups.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task MergeGroupsAsync(TopicId topic)
     {
         try
         {
-            await groups.MergeAsync(topic).ConfigureAwait(false);
+            await _groups.MergeAsync(topic).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (_node.Stopping.IsCancellationRequested)
         {
             throw CallErrors.Stopped;
         }
@@ -120,16 +104,18 @@ internal sealed class SeatCatchUp(
         }
     }
 
+    /// <summary>Lists who may run in the other seats now; null if that is unknown.</summary>
     public async Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic)
     {
         // The renewal reports a database that cannot be used.
         var list = _list.AskAsync(topic);
         var failure = await Attempts.CatchAsync(list).ConfigureAwait(false);
         return failure is null
-            ? (await list.ConfigureAwait(false)).FindOccupants(lease.Own, node.Now.Elapsed)
+            ? (await list.ConfigureAwait(false)).FindOccupants(seats.Lease.Own, _node.Now.Elapsed)
             : null;
     }
 
+    /// <inheritdoc cref="ISiblings.IsCurrent"/>
     public bool IsCurrent(TopicId topic, TimeSpan resumedAt, TimeSpan askInterval)
     {
         if (!_followed.TryGetValue(topic, out var followed))
@@ -137,7 +123,7 @@ internal sealed class SeatCatchUp(
             return true;
         }
 
-        var now = node.Now.Elapsed;
+        var now = _node.Now.Elapsed;
         var age = followed.Last is { } last && last.AskedAt >= resumedAt
             ? now - last.EndedAt
             : TimeSpan.MaxValue;
@@ -156,17 +142,18 @@ internal sealed class SeatCatchUp(
 
     private async Task FollowAsync(Followed followed)
     {
-        var (topic, askedAt) = (followed.Topic.Id, node.Now.Elapsed);
+        var (topic, askedAt) = (followed.Topic.Id, _node.Now.Elapsed);
         try
         {
-            await WaitForImport().ConfigureAwait(false);
-            await calls
+            await (seats.Import?.WaitForAbsentSeatsAsync() ?? Task.CompletedTask)
+                .ConfigureAwait(false);
+            await frame.Calls
                 .CallAsync<ImmutableArray<Receipt>>(
                     new MachineId.Topic(topic), call => new Signal.Follow(topic, call))
-                .WaitAsync(node.Stopping).ConfigureAwait(false);
-            followed.NoteSuccess(askedAt, node.Now.Elapsed);
+                .WaitAsync(_node.Stopping).ConfigureAwait(false);
+            followed.NoteSuccess(askedAt, _node.Now.Elapsed);
         }
-        catch (OperationCanceledException) when (node.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (_node.Stopping.IsCancellationRequested)
         {
             throw CallErrors.Stopped;
         }
@@ -225,8 +212,8 @@ internal sealed class SeatCatchUp(
     }
 
     private bool NeedsAttempt(Followed followed) =>
-        topics.Has(followed.Topic.Id) && _followed[followed.Topic.Id] == followed
-        && (!followed.FirstEnded.Task.IsCompleted || node.Now.Elapsed < followed.WantedUntil);
+        frame.Topics.Has(followed.Topic.Id) && _followed[followed.Topic.Id] == followed
+        && (!followed.FirstEnded.Task.IsCompleted || _node.Now.Elapsed < followed.WantedUntil);
 
     private async Task AttemptAsync(Followed followed)
     {
@@ -235,25 +222,16 @@ internal sealed class SeatCatchUp(
         if (!followed.FirstEnded.Task.IsCompleted)
         {
             await MergeGroupsAsync(topic).ConfigureAwait(false);
-            SetStage(followed, SeatStage.Done);
+            followed.Stage = SiblingStage.Done;
             conditions.Check(topic);
             followed.FirstEnded.TrySetResult();
         }
     }
 
-    /// <summary>An attempt can outlast its topic, which may have been joined again since.</summary>
-    private void SetStage(Followed followed, SeatStage stage)
-    {
-        if (_followed[followed.Topic.Id] == followed)
-        {
-            facts.SeatStages[followed.Topic.Id] = stage;
-        }
-    }
+    private bool IsShared(TopicName topic) => topic is { IsPublic: true, IsInMemory: false }
+        && (_node.Options.ScopeOf(topic) != TopicScope.Region || _node.Options.Region is not null);
 
     private sealed record Success(TimeSpan AskedAt, TimeSpan EndedAt);
-
-    private bool IsShared(TopicName topic) => topic is { IsPublic: true, IsInMemory: false }
-        && (node.Options.ScopeOf(topic) != TopicScope.Region || node.Options.Region is not null);
 
     private sealed class Followed(TopicRef topic)
     {
@@ -261,6 +239,8 @@ internal sealed class SeatCatchUp(
 
         public TaskCompletionSource FirstEnded { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public SiblingStage Stage { get; set; } = SiblingStage.Asking;
 
         public Success? Last { get; private set; }
 

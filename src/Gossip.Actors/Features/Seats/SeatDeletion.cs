@@ -6,8 +6,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Deletes vacant seats, and keeps their keys for as long as their entries.</summary>
 internal sealed class SeatDeletion(
-    NodeFrame frame, SharedStore store, SeatLease lease, SeatWatch watch, SeatCatchUp catchUp,
-    GroupDirectory groups)
+    NodeFrame frame, SharedStore store, SeatLease lease, OtherSeats others, GroupDirectory groups)
 {
     /// <summary>A seat that is still needed can stay so for days.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
@@ -28,7 +27,7 @@ internal sealed class SeatDeletion(
         frame.Lifecycle.OnStart(StartStage.CatchUp, () => frame.Jobs.Start(new(
             "former-seats", "The node cannot delete a vacant seat", DeleteAsync)
         {
-            NextChange = () => watch.NextView,
+            NextChange = () => others.NextView,
         }));
     }
 
@@ -90,7 +89,7 @@ internal sealed class SeatDeletion(
     private async Task DeleteAsync(CancellationToken stop)
     {
         var now = frame.Node.Now.Elapsed;
-        if (now >= _checkAt && FindExpired(watch.View) is [_, ..] expired)
+        if (now >= _checkAt && FindExpired(others.View!) is [_, ..] expired)
         {
             await Attempts.RunEachAsync(expired, seat => TryDeleteAsync(seat, stop))
                 .ConfigureAwait(false);
@@ -133,6 +132,7 @@ internal sealed class SeatDeletion(
             return false;
         }
 
+        var catchUp = others.CatchUp;
         await Task.WhenAll(topics.Where(catchUp.Covers).Select(catchUp.MergeGroupsAsync))
             .ConfigureAwait(false);
         return await groups.FlushAsync().WaitAsync(stop).ConfigureAwait(false) is { } failure

@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 #pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
 internal sealed class SeatRetention(
-    NodeContext node, SharedStore store, NodeFacts facts, CarriedTopics topics, SharedHolds shared,
+    NodeContext node, SharedStore store, OtherSeats seats, CarriedTopics topics, SharedHolds shared,
     SeatUsage usage, SeatReleases releases, SubscriptionReaders readers)
     : IHandoverPart
 #pragma warning restore CA1001
@@ -35,10 +35,10 @@ internal sealed class SeatRetention(
         && topics.FindJoined(topic.Id) is not null && topics.LimitsOf(topic.Id) is not null);
 
     public static void AddTo(
-        NodeFrame frame, SeatUpkeep? seats, TopicActors actors, LatestTopics latest,
+        NodeFrame frame, OtherSeats? seats, TopicActors actors, LatestTopics latest,
         GroupDirectory groups, RemovalChecks removals)
     {
-        if (seats?.Store is not { } store)
+        if (seats is not { Store: var store, Holds: var shared })
         {
             return;
         }
@@ -46,16 +46,15 @@ internal sealed class SeatRetention(
         var (node, facts, topics, outputs) = (frame.Node, frame.Facts, frame.Topics, frame.Outputs);
         store.Clock.ReadNow = () => node.Now with { Elapsed = node.Clock.RealNow.Elapsed };
         store.Clock.Grace = node.Options.Retention.ClockGrace;
-        var shared = outputs.Holds.Shared = new(node, store, facts, topics);
         frame.Replayed.IsWantedByOthers = shared.NeedsHistory;
         var retention = new SeatRetention(
-            node, store, facts, topics, shared,
+            node, store, seats, topics, shared,
             new(
-                node, store, facts, topics, outputs.ReaderWatch, frame.Replayed, actors, latest,
+                node, seats, facts, topics, outputs.ReaderWatch, frame.Replayed, actors, latest,
                 groups),
             new(node, store, facts, outputs.Holds.Latest, outputs.ReplayHolds, shared, actors),
             outputs.Readers);
-        removals.Shared = new(frame.Storage, store, facts, shared, seats.CatchUp)
+        removals.Shared = new(frame.Storage, seats)
         {
             WaitForActors = retention.AwaitSnapshotsAsync,
         };
@@ -72,7 +71,7 @@ internal sealed class SeatRetention(
         NextChange = WaitForJoinAsync,
 
         // The renewal of the seat reports a database that is unreachable.
-        IsExpected = e => e is StoreException && facts.Seats!.IsCutOff(node.Now.Elapsed),
+        IsExpected = e => e is StoreException && seats.View!.IsCutOff(node.Now.Elapsed),
     };
 
     private async Task WaitForJoinAsync()
@@ -98,7 +97,7 @@ internal sealed class SeatRetention(
     {
         try
         {
-            if (facts.Seats?.IsCutOff(node.Now.Elapsed) == false && Joined.Any(HasChanged))
+            if (seats.View?.IsCutOff(node.Now.Elapsed) == false && Joined.Any(HasChanged))
             {
                 await WriteAsync(releasesMore: false, node.Stopping).ConfigureAwait(false);
             }
@@ -212,7 +211,7 @@ internal sealed class SeatRetention(
         }
 
         // An older list of seats can miss an instance that has just started.
-        async Task<bool> IsAwaitedAsync() => facts.Seats!.AsOf < began
+        async Task<bool> IsAwaitedAsync() => seats.View!.AsOf < began
             || (await shared.ReadAsync(topic, stop).ConfigureAwait(false)).Others.Any(
                 seat => seat.IsRunning && seat.Stored?.Find(HoldKind.Actors)?.End < position);
     }

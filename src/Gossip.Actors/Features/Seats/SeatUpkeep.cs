@@ -8,18 +8,20 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Runs the work of an instance that has a seat, at its start and then as jobs.</summary>
 internal sealed class SeatUpkeep(
     NodeContext node, NodeProblems problems, SeatWatch watch, SeatPeers peers,
-    ApplicationTopics topics, SeatCatchUp catchUp, OtherServices services)
+    ApplicationTopics topics, OtherSeats others, OtherServices services)
 {
     /// <summary>Enough for a connection that has broken. After that, the start fails.</summary>
     private const int StartAttempts = 3;
 
     public ApplicationTopics Topics => topics;
 
-    public SeatCatchUp CatchUp => catchUp;
+    public SeatCatchUp CatchUp => others.CatchUp;
+
+    public OtherSeats Others => others;
 
     public SeatView View => watch.View;
 
-    public required SharedStore Store { get; init; }
+    public SharedStore Store => others.Store;
 
     public required SeatDeletion Deletion { get; init; }
 
@@ -28,33 +30,40 @@ internal sealed class SeatUpkeep(
     /// <inheritdoc cref="SeatWatch.Lost"/>
     public Task Lost => field ??= LogLossAsync();
 
-    public static SeatUpkeep Build(
-        NodeFrame frame, SeatLease lease, SeatTransport? transport, SeatCatchUp catchUp,
+    public static SeatUpkeep? Add(
+        NodeFrame frame, OtherSeats? others, SeatTransport? transport,
         PeerAdministration administration, TopicAdministration joining, TopicLeaving leaving,
         LatestTopics latest, GroupDirectory groups)
     {
+        if (others is not { Lease: var lease, Store: var store, CatchUp: var catchUp })
+        {
+            return null;
+        }
+
         var (node, facts, all, dialer) = (frame.Node, frame.Facts, frame.Topics, frame.Dialer);
-        var watch = new SeatWatch(node, lease, frame.Storage, facts, all, latest, dialer);
-        var store = (SharedStore)frame.Storage.Features.Database!;
-        (facts.IsApart, facts.LatestSeats) = (store.IsApart, () => lease.List);
-        var topics = new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest);
+        var watch = new SeatWatch(node, lease, others, frame.Storage, facts, all, latest, dialer);
+        var topics = new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest)
+        {
+            Import = others.Import,
+        };
         var links = transport is null ? null : new SeatLinks(node, transport, dialer);
         var peers = new SeatPeers(node, administration, dialer, links);
-        var services = new OtherServices(node, lease, facts, all, frame.Outputs.PeerProblems);
-        var seats = new SeatUpkeep(node, frame.Problems, watch, peers, topics, catchUp, services)
+        var services = new OtherServices(node, others, facts, all, frame.Outputs.PeerProblems);
+        var seats = new SeatUpkeep(node, frame.Problems, watch, peers, topics, others, services)
         {
-            Store = store,
-            Deletion = new(frame, store, lease, watch, catchUp, groups),
-            Retired = new(node, frame.Storage, store, lease, facts, leaving),
+            Deletion = new(frame, store, lease, others, groups),
+            Retired = new(node, frame.Storage, store, lease, watch, facts, leaving),
         };
 
         var (lifecycle, jobs) = (frame.Lifecycle, frame.Jobs);
+        others.Import?.AddToNode();
         frame.Problems.AddSource(seats.FindProblems);
         lifecycle.OnStart(StartStage.Store, stop => seats.BeginAsync(jobs, stop));
         lifecycle.OnStart(StartStage.Services, stop => seats.JoinTopicsAsync(jobs, stop));
         lifecycle.OnStart(StartStage.CatchUp, stop => seats.ConnectAsync(jobs, stop));
         StorePoll.AddTo(frame, store, catchUp.MergeGroupsAsync);
         seats.Deletion.AddToNode();
+        StrandedMessages.AddTo(frame, others);
         return seats;
     }
 
@@ -82,7 +91,7 @@ internal sealed class SeatUpkeep(
             topics.FollowAsync)
         {
             Area = ProblemArea.Topic,
-            NextChange = () => watch.NextView,
+            NextChange = () => others.NextView,
             FirstFailure = failure,
         });
     }
@@ -96,7 +105,7 @@ internal sealed class SeatUpkeep(
             "seat-peers", "The node cannot connect to the other instances",
             _ => peers.FollowAsync(watch.View))
         {
-            NextChange = () => watch.NextView,
+            NextChange = () => others.NextView,
         });
         jobs.Start(services.Job);
         if (peers.Links is { } links)
@@ -112,8 +121,8 @@ internal sealed class SeatUpkeep(
 
         await Attempts.RepeatAsync(() => watch.RefreshAsync(stop), StartAttempts, PauseAsync)
             .ConfigureAwait(false);
-        catchUp.Start(jobs, () => watch.NextView);
-        await catchUp.WaitForFirstAsync(stop).ConfigureAwait(false);
+        CatchUp.Start();
+        await CatchUp.WaitForFirstAsync(stop).ConfigureAwait(false);
 
         Task PauseAsync() => Task.Delay(SeatLease.RenewalInterval, node.Time, stop);
     }

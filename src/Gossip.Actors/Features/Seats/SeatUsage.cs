@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Describes how this instance uses a topic, and which limits it has for it.</summary>
 internal sealed class SeatUsage(
-    NodeContext node, IEntryStore store, NodeFacts facts, CarriedTopics topics,
+    NodeContext node, OtherSeats seats, NodeFacts facts, CarriedTopics topics,
     ReaderWatch readers, ReplayedLabels replayed, TopicActors actors, LatestTopics latest,
     GroupDirectory groups)
 {
@@ -19,7 +18,7 @@ internal sealed class SeatUsage(
     /// mere publisher before its actors have been attached.
     /// </summary>
     private bool MayAttachReaders => node.Now.Elapsed < SeatReleases.AttachWait
-        && facts.Seats is { } view && view.List.Seats.Any(
+        && seats.View is { } view && view.List.Seats.Any(
             seat => seat.Application == view.Own.Application && view.List.IsOld(seat));
 
     public bool IsLatest(TopicId topic) => latest.Find(topic) is not null;
@@ -27,7 +26,7 @@ internal sealed class SeatUsage(
     /// <summary>A named subscription shows that the application reads, even if it does not run.
     /// </summary>
     public async Task<bool> HasSubscriptionAsync(TopicId topic, CancellationToken stop) =>
-        (await store.ReadersAsync(topic, stop).ConfigureAwait(false)).Any(
+        (await seats.Store.ReadersAsync(topic, stop).ConfigureAwait(false)).Any(
             reader => !RemovalMarks.IsMark(reader.Name) && !RetentionHolds.IsHold(reader.Name));
 
     /// <summary>Returns the terms without holds; null if the topic's limits are unknown.</summary>
@@ -60,7 +59,7 @@ internal sealed class SeatUsage(
             | If(replays, SeatTraits.Replays)
             | If(retention.DeleteExpired && !limits.IsProtected, SeatTraits.DeletesExpired)
             | If(retention.DeleteIdleLogs, SeatTraits.DeletesIdleLogs);
-        return new(facts.Seats!.Own.Claim.Instance, traits)
+        return new(seats.View!.Own.Claim.Instance, traits)
         {
             Chosen = limits.Sparing,
             Effective = limits.Effective.And(compaction),
@@ -81,10 +80,10 @@ internal sealed class SeatUsage(
     private bool IsRead(TopicId topic) => readers.ReadTopics.ContainsKey(topic)
         || groups.Workers.Any(worker => worker.Id.Topic == topic)
         || groups.All.Any(group => group.Id.Topic == topic
-            && group.View.State.Owner?.Application == facts.Seats!.Own.Application);
+            && group.View.State.Owner?.Application == seats.View!.Own.Application);
 
     private bool HasPublished(TopicId topic) => facts.DeliveryOf(topic)?.Clock.Components.Keys
-        .Any(log => facts.Seats!.List.Find(log.Author)?.Application == facts.Seats.Own.Application)
+        .Any(log => seats.View!.List.Find(log.Author)?.Application == seats.View.Own.Application)
         == true;
 
     private bool HasOutsidePeers(TopicId topic)

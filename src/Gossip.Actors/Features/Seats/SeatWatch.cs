@@ -6,15 +6,14 @@ using Gossip.Actors.Threading;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Renews the instance's seat, notices its loss, and keeps <see cref="NodeFacts.Seats"/> up to
+/// Renews the instance's seat, notices its loss, and keeps <see cref="OtherSeats.View"/> up to
 /// date. Thread-safe.
 /// </summary>
 internal sealed class SeatWatch(
-    NodeContext node, SeatLease lease, StoreAccess storage, NodeFacts facts, CarriedTopics topics,
-    LatestTopics latest, PeerConnections connections)
+    NodeContext node, SeatLease lease, OtherSeats seats, StoreAccess storage, NodeFacts facts,
+    CarriedTopics topics, LatestTopics latest, PeerConnections connections)
 {
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly Pulse _changes = new();
     private readonly TaskCompletionSource _lost =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -22,10 +21,7 @@ internal sealed class SeatWatch(
     private long _announcements;
 
     /// <summary>Is set by <see cref="BeginAsync"/>.</summary>
-    public SeatView View => facts.Seats!;
-
-    /// <summary>Completes when the next view is there.</summary>
-    public Task NextView => _changes.Next;
+    public SeatView View => seats.View!;
 
     /// <summary>Completes if the instance can no longer use its seat, and must be restarted.
     /// </summary>
@@ -99,7 +95,11 @@ internal sealed class SeatWatch(
             await connections.RefuseAllAsync("this instance has lost its seat")
                 .ConfigureAwait(false);
             _lost.TrySetResult();
-            facts.Seats ??= new(list, lease.Own, asOf);
+            if (seats.View is null)
+            {
+                seats.Show(new(list, lease.Own, asOf));
+            }
+
             return;
         }
 
@@ -112,8 +112,7 @@ internal sealed class SeatWatch(
             IsDialing = IsAccepting,
             Connected = [.. connections.Seats],
         };
-        facts.Seats = view.After(facts.Seats);
-        _changes.Beat();
+        seats.Show(view.After(seats.View));
     }
 
     /// <summary>
@@ -122,7 +121,7 @@ internal sealed class SeatWatch(
     /// </summary>
     private async Task DismissOutdatedAsync(SeatList list, CancellationToken stop)
     {
-        foreach (var seat in list.FindStillOutdated(facts.Seats?.List ?? SeatList.Empty))
+        foreach (var seat in list.FindStillOutdated(seats.View?.List ?? SeatList.Empty))
         {
             await lease.Registry.ReleaseAsync(seat, stop).ConfigureAwait(false);
             node.Logger.OutdatedInstanceDismissed(seat.DescribeOccupant());

@@ -27,14 +27,8 @@ internal sealed class WithdrawalHost(
     public bool IsConnected(TopicId topic, Did peer) =>
         facts.HoldingsOf(topic)?.Copies.Any(copy => copy.Did == peer) == true;
 
-    /// <summary>
-    /// Nobody runs a vacant seat of a shared store, so the lowest running seat stands in for it. If
-    /// two that are not connected both do, readers hide the second copies.
-    /// </summary>
-    public bool ActsFor(TopicId topic, Did author) => author == Self
-        || (facts.Seats is { } view
-            && view.Vacant.Any(seat => seat.Did == author)
-            && !view.Occupied.Any(seat => seat.Id < view.Own.Id && IsConnected(topic, seat.Did)));
+    public bool ActsFor(TopicId topic, Did author) =>
+        author == Self || facts.Siblings?.StandsInFor(author, topic) == true;
 
     public void ReturnToAuthor(TopicId topic, ImmutableArray<Entry> entries) =>
         router.Tell(new Signal.ReturnEntries(topic, entries));

@@ -89,7 +89,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         }
 
         Stage = CatchUpStage.Searching;
-        if (seen.SeatStage == SeatStage.Asking)
+        if (seen.SiblingStage == SiblingStage.Asking)
         {
             return FitnessCause.Searching;
         }

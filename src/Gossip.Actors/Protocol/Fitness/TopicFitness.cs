@@ -129,7 +129,7 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         var isSyncing = !_catchUp.IsDone || now - _uncomparedSince < timeout
             || seen.Members.Any(m => m.IsUnfetched && m.LacksSince is not null);
         var isConfirmed = !isSyncing && _uncomparedSince is null
-            && (!seen.Members.IsEmpty || seen.SeatStage == SeatStage.Done);
+            && (!seen.Members.IsEmpty || seen.SiblingStage == SiblingStage.Done);
         _hasGivenUp &= !isConfirmed;
         return new(delay)
         {

@@ -17,7 +17,7 @@ internal sealed record TopicObservation
     /// <summary>The seats whose entries come from a database, or from their successors.</summary>
     public ImmutableArray<Did> Unawaited { get; init; } = [];
 
-    public SeatStage SeatStage { get; init; }
+    public SiblingStage SiblingStage { get; init; }
 
     public ImmutableArray<MemberCopy> MembersAndSeats => Members.AddRange(Seats);
 

@@ -64,13 +64,6 @@ internal sealed record Seat(long Id, Did Did, string Application)
         $"The instance of '{Application}' in seat {Id}{(Listens ? $" ({Address})" : "")}";
 }
 
-/// <summary>Identifies one taking of a seat.</summary>
-/// <param name="Number">Rises with each taking.</param>
-/// <param name="Instance">
-/// The random id of the process that took the seat. Numbers can repeat after a restore.
-/// </param>
-internal readonly record struct SeatClaim(long Number, long Instance);
-
 internal enum SeatState
 {
     /// <summary>An instance runs in it.</summary>
@@ -89,8 +82,3 @@ internal enum SeatState
     /// <summary>It is vacant, and another instance has taken it to remove topics from it.</summary>
     Borrowed,
 }
-
-/// <summary>A durable public topic of a seat.</summary>
-/// <param name="Name">The name of the topic.</param>
-/// <param name="Latest">The stored options of a latest-value topic; null for any other.</param>
-internal readonly record struct SeatTopic(TopicName Name, string? Latest);

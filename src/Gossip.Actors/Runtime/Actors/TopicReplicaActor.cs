@@ -80,7 +80,7 @@ internal sealed class TopicReplicaActor(
         var running = facts.Members.Remembered.Where(member => !facts.IsVacant(member));
         var awaited = new AwaitedMembers([.. running], FindFirstContact)
         {
-            FindUnreachedSince = peer => facts.Seats?.FindUnreachedSince(peer),
+            FindUnreachedSince = peer => facts.Siblings?.FindUnreachedSince(peer),
         };
         return new(record, Node.Self, signer, Node.Options, RandomSource.NextNumber, former)
         {

@@ -97,7 +97,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes)
         {
             HasListedMembers = connection is { IsMember: true, KnownMembers: not null },
-            HasSeatHere = connection.Seat is not null && !facts.IsInOldSeat(peer),
+            HasSeatHere = connection.Seat is not null && facts.Siblings?.HasOwnTables(peer) != true,
             ListenAddress = RemoteAddress.ListenAddressOf(connection.RemoteAddress),
         };
         if (facts.Restrictions?.Barred.GetValueOrDefault(peer) is { } reason)

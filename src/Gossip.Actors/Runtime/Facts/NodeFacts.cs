@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 /// separate from <see cref="NodeReadModel"/>, so that what operators see can change without
 /// changing what the node does.
 /// </summary>
-internal sealed class NodeFacts
+internal sealed class NodeFacts(IReadOnlyList<ISiblings>? siblings = null)
 {
     private readonly ConcurrentDictionary<TopicId, StatusView.Delivery> _deliveries = new();
     private readonly ConcurrentDictionary<TopicId, StatusView.Topic> _holdings = new();
@@ -26,12 +26,8 @@ internal sealed class NodeFacts
 
     public ContactRecord Contact { get; } = new();
 
-    /// <summary>The seats in the shared database; null if the node has a store of its own.
-    /// </summary>
-    public SeatView? Seats { get; set; }
-
-    /// <summary>Null unless the node has a seat.</summary>
-    public OutsideContacts? Outside { get; set; }
+    /// <summary>Null if the node has a store of its own, and while the core is built.</summary>
+    public ISiblings? Siblings => siblings is [var only] ? only : null;
 
     /// <summary>The scopes of the public topics whose requests began before they were joined.
     /// </summary>
@@ -43,9 +39,6 @@ internal sealed class NodeFacts
     /// <summary>When each topic was started in this run, and what it had delivered then.</summary>
     public ConcurrentDictionary<TopicId, (TimeSpan At, VectorClock? Delivered)> TopicStarts
     { get; } = new();
-
-    /// <summary>Has the topics in which the node catches up with the other seats.</summary>
-    public ConcurrentDictionary<TopicId, SeatStage> SeatStages { get; } = new();
 
     /// <summary>
     /// Addresses at which peers are connected: the cluster's members there are not given up.
@@ -119,39 +112,23 @@ internal sealed class NodeFacts
         set => _restrictions = value;
     }
 
-    /// <summary>Whether nobody waits for a key, because its seat is vacant, frozen or deleted.
-    /// </summary>
-    public bool IsVacant(Did peer) => Seats?.IsAway(peer) == true;
+    /// <inheritdoc cref="ISiblings.Includes"/>
+    public bool HasSeatHere(Did peer) => Siblings?.Includes(peer) == true;
 
-    /// <summary>Whether nobody waits for a peer in a topic, because it has the same store.
-    /// </summary>
+    /// <inheritdoc cref="ISiblings.IsAway"/>
+    public bool IsVacant(Did peer) => Siblings?.IsAway(peer) == true;
+
+    /// <inheritdoc cref="ISiblings.IsReadDirectly"/>
     public bool IsReadDirectly(Did peer, TopicId topic) =>
-        Seats?.IsReadable(peer) == true && SeatStages.ContainsKey(topic) && !IsApart(topic, peer);
+        Siblings?.IsReadDirectly(peer, topic) == true;
 
-    /// <summary>Whether a seat keeps a topic in another row of the store.</summary>
-    public Func<TopicId, Did, bool> IsApart { get; set; } = (_, _) => false;
+    /// <inheritdoc cref="ISiblings.AreAloneIn"/>
+    public bool IsOnlyInThisDatabase(TopicId topic) => Siblings?.AreAloneIn(topic) == true;
 
-    /// <summary>Rises when the import may have added topics to old seats.</summary>
-    public long Imports { get; set; }
-
-    /// <summary>Whether other services, which are all other members, do not have a topic.</summary>
-    public bool IsOnlyInThisDatabase(TopicId topic) => Outside?.IsOnlyInThisDatabase(topic) == true
-        && (HoldingsOf(topic)?.Copies ?? []).All(copy => HasSeatHere(copy.Did));
-
-    /// <summary>
-    /// Returns the latest list. Unlike <see cref="Seats"/>, it has every seat whose instance has
-    /// connected.
+    /// <summary>Whether the node catches up with a shared store in a topic that it has joined.
     /// </summary>
-    public Func<SeatList> LatestSeats { private get; set; } = () => SeatList.Empty;
-
-    public bool IsInOldSeat(Did peer) =>
-        LatestSeats() is var list && list.Find(peer) is { } seat && list.IsOld(seat);
-
-    public bool HasSeatHere(Did peer) =>
-        (LatestSeats().Find(peer) ?? Seats?.List.Find(peer)) is not null;
-
-    /// <summary>Whether a former member has a disk, or had a seat that has been deleted.</summary>
-    public bool RemembersSeatlessMember => !Members.Remembered.All(HasSeatHere);
+    public bool FollowsSiblings(TopicId topic) =>
+        Siblings?.StageOf(topic) is SiblingStage.Asking or SiblingStage.Done;
 
     /// <summary>
     /// From then on, a topic that cannot start no longer fails the node's start. Its own start is

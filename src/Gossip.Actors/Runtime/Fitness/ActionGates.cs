@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -20,25 +22,18 @@ internal sealed class ActionGates(
     private readonly Lock _gate = new();
     private readonly Dictionary<Did, (Task Round, TimeSpan At)> _comparisons = [];
 
-    /// <summary>Null unless the node has a seat in a shared database.</summary>
-    public required ISeatCatchUp? Seats { get; init; }
-
     private TimeSpan Patience => node.Options.Times.CatchUpTimeout;
 
     /// <summary>A step still waits if it was asked about this recently. Snapshots ask least often.
     /// </summary>
     private TimeSpan AskInterval => ActionGate.IdleTime + node.Options.Retention.SweepInterval;
 
-    public static ActionGates Build(
-        NodeFrame frame, TopicConditions conditions, ISeatCatchUp? seats)
+    public static ActionGates Build(NodeFrame frame, TopicConditions conditions)
     {
         var gates = new ActionGates(
             frame.Node, frame.Topics, frame.Facts, frame.Outputs.Faults, conditions,
             frame.Rollbacks, frame.Connections, frame.Router, frame.Calls,
-            frame.Roles.Of<ITopicConsumer>())
-        {
-            Seats = seats,
-        };
+            frame.Roles.Of<ITopicConsumer>());
         frame.Problems.AddSource(gates.FindProblems);
         return gates;
     }
@@ -81,8 +76,19 @@ internal sealed class ActionGates(
     /// catch-up that can be two seconds older than the step.
     /// </summary>
     /// <returns>False if the step must wait.</returns>
-    public Task<bool> PrepareAsync(TopicId topic, CancellationToken stop) =>
-        Seats?.TryCatchUpAsync(topic, stop) ?? Task.FromResult(true);
+    public async Task<bool> PrepareAsync(TopicId topic, CancellationToken stop)
+    {
+        try
+        {
+            await (facts.Siblings?.CatchUpAsync(topic).ObserveFailure().WaitAsync(stop)
+                ?? Task.CompletedTask).ConfigureAwait(false);
+            return true;
+        }
+        catch (GossipException e) when (e.InnerException is StoreException)
+        {
+            return false;
+        }
+    }
 
     public IEnumerable<NodeProblem> FindProblems()
     {
@@ -143,7 +149,7 @@ internal sealed class ActionGates(
         {
             // A slow link must not hold up a step if the database has the entries.
             LacksSeats = (isReceiving || !preparesLater)
-                && Seats?.IsCurrent(topic, all.ResumedAt, AskInterval) == false,
+                && facts.Siblings?.IsCurrent(topic, all.ResumedAt, AskInterval) == false,
             RunningSeats = [.. FindRunningSeats(topic, all, copies)],
             RemembersMembers = facts.FindAwaitedMembers(node).Any(IsAwaited),
             Unnamed = [.. unnamed.Select(link => link.Peer)],
@@ -163,18 +169,14 @@ internal sealed class ActionGates(
     private IEnumerable<(Did Member, TimeSpan Since)> FindRunningSeats(
         TopicId topic, MemberContact contact, ImmutableArray<MemberCopy> copies)
     {
-        if (facts.Seats is not { } view)
+        if (facts.Siblings is not { } siblings)
         {
             return [];
         }
 
         var connected = contact.Links.Values
             .Where(link => copies.Any(copy => copy.Did == link.Member));
-        var unreached =
-            from seat in view.Occupied
-            where seat.Application == view.Own.Application && !view.IsConnected(seat)
-            where view.List.StateOf(seat) == SeatState.Held
-            select (Member: seat.Did, Since: TimeSpan.Zero);
+        var unreached = siblings.Unconnected.Select(key => (Member: key, Since: TimeSpan.Zero));
         return connected.Concat(unreached).Where(seat => facts.IsReadDirectly(seat.Member, topic));
     }
 

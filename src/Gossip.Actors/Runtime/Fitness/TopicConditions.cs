@@ -71,8 +71,6 @@ internal sealed class TopicConditions(
 
     private TimeSpan Uptime => node.Now.Elapsed - _startedAt ?? TimeSpan.Zero;
 
-    private RetentionHolds? Holds { get; init; }
-
     public required StoreAccess WaitingStore { private get; init; }
 
     public static TopicConditions Build(
@@ -89,7 +87,6 @@ internal sealed class TopicConditions(
         var conditions = new TopicConditions(
             node, frame.Topics, frame.Facts, frame.Router, observer, new(store), peers)
         {
-            Holds = frame.Outputs.Holds,
             WaitingStore = frame.Storage.Waiting(node.StoreWaits, node.Stopping),
         };
         frame.Problems.AddSource(conditions.FindProblems);
@@ -148,7 +145,7 @@ internal sealed class TopicConditions(
         else if (origin == TopicOrigin.Joined || mark == CatchUpMark.Unfinished)
         {
             facts.FirstCopies[topic.Id] = true;
-            await (Holds?.Shared?.PrepareAsync(topic, node.Stopping) ?? Task.CompletedTask)
+            await (facts.Siblings?.Holds.PrepareAsync(topic, node.Stopping) ?? Task.CompletedTask)
                 .ConfigureAwait(false);
         }
 
@@ -160,7 +157,7 @@ internal sealed class TopicConditions(
 
         // In a shared store, the periods of the other instances may have begun earlier.
         if (NeededPeriod.Of(topic.Name, node.Now, node.Clock.Preparation) is { } period
-            && (topic.Name.IsInMemory || Holds?.Shared is null))
+            && (topic.Name.IsInMemory || facts.Siblings is null))
         {
             facts.NeededPeriods[topic.Id] = period with
             {
@@ -409,7 +406,7 @@ internal sealed class TopicConditions(
         var isEmptied = _emptiedAt.ContainsKey(topic.Id);
         var hasCaughtUp = origin == TopicOrigin.Inherited
             || (origin == TopicOrigin.Stored && mark == CatchUpMark.None && !isEmptied);
-        var readsSeats = facts.SeatStages.ContainsKey(topic.Id);
+        var readsSeats = facts.FollowsSiblings(topic.Id);
         var repeatsCatchUp = mark == CatchUpMark.Repeated || (hasCaughtUp && readsSeats);
         var fitness = new TopicFitness(
             hasCaughtUp && !repeatsCatchUp, node.Options.Times.CatchUpTimeout,

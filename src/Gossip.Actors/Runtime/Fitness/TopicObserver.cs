@@ -17,8 +17,6 @@ internal sealed class TopicObserver(
 
     public IReadOnlyList<ITopicConsumer> Consumers { get; init; } = [];
 
-    private bool IsSeatOutdated => facts.Seats?.IsOutdated == true;
-
     /// <summary>Reads what is the same for all topics.</summary>
     /// <param name="uptime">The time since the node began to connect.</param>
     /// <param name="isEmpty">Whether it began without data, and no first wait has ended.</param>
@@ -54,7 +52,9 @@ internal sealed class TopicObserver(
         return new(
             [.. byTrust[true]],
             byTrust[false].ToLookup(link => link.Peer),
-            facts.Outside?.AreAllServices == true ? LimitToFirstDials(search, uptime) : search,
+            facts.Siblings?.AreOutsidersServices == true
+                ? LimitToFirstDials(search, uptime)
+                : search,
             new(() => Consumers.SelectMany(each => each.Actors).ToLookup(actor => actor.Topic)));
 
         // The long handshake of a hub outlasts the timeout, so its first dial must end first.
@@ -82,9 +82,9 @@ internal sealed class TopicObserver(
         return new()
         {
             Members = ImmutableArray.CreateRange(MembersOf(tracked, around), CopyAt, (id, copies)),
-            Seats = facts.Seats is null ? [] : SeatsAmong(copies, id),
-            Unawaited = facts is { Seats: null, Absent: [] } ? [] : FindUnawaited(id),
-            SeatStage = facts.SeatStages.GetValueOrDefault(id),
+            Seats = facts.Siblings is null ? [] : SeatsAmong(copies, id),
+            Unawaited = facts is { Siblings: null, Absent: [] } ? [] : FindUnawaited(id),
+            SiblingStage = facts.Siblings?.StageOf(id) ?? SiblingStage.NotUsed,
             Search = !SearchesMembers(tracked) ? new()
                 : isNew && peers.AwaitsMembers ? around.Search with { MayHaveMembers = true }
                 : around.Search,
@@ -126,9 +126,9 @@ internal sealed class TopicObserver(
 
     /// <summary>A seat waits for absent members of other kinds only if it may lack much.</summary>
     private bool SearchesMembers(TrackedTopic tracked) =>
-        facts.SeatStages.ContainsKey(tracked.Topic.Id)
+        facts.FollowsSiblings(tracked.Topic.Id)
             ? node.Options.HasSeatlessMembers && (!tracked.RepeatsCatchUp
-                || ((IsSeatOutdated || tracked.IsInherited)
+                || ((facts.Siblings!.WasLongAway || tracked.IsInherited)
                     && !facts.IsOnlyInThisDatabase(tracked.Topic.Id)))
             : !IsKeptFromGuests(tracked.Topic.Name) || peers.CanHaveOlderMembers;
 
@@ -137,15 +137,15 @@ internal sealed class TopicObserver(
 
     private ImmutableArray<Did> FindUnawaited(TopicId topic) =>
     [
-        .. from seat in facts.Seats?.List.Seats ?? []
-           where facts.IsVacant(seat.Did) || facts.IsReadDirectly(seat.Did, topic)
-           select seat.Did,
+        .. from key in facts.Siblings?.Keys ?? []
+           where facts.IsVacant(key) || facts.IsReadDirectly(key, topic)
+           select key,
         .. facts.Absent.Where(peer => peer.Service is not null).Select(peer => peer.Did),
     ];
 
     /// <summary>Every topic is judged each second, and usually all have the same members.</summary>
     private ImmutableArray<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>
-        facts.Seats is null && around.Others.Count == 0 && !IsKeptFromGuests(tracked.Topic.Name)
+        facts.Siblings is null && around.Others.Count == 0 && !IsKeptFromGuests(tracked.Topic.Name)
             ? around.Trusted
             : SelectMembers(tracked, around);
 

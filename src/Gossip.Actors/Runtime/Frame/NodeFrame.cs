@@ -31,7 +31,7 @@ internal sealed class NodeFrame
             () => SqlPositionGaps.HighAfter(0, node.Time.GetUtcNow()), node.Clock.MeasureAge));
         Problems = new(node, IsStopping, Topics.MakeReadable);
         Jobs = new(node, Problems, IsStopping) { Decorate = inputs.DecorateJob };
-        Outputs = new(node);
+        Outputs = new(node, Roles.Of<ISiblings>());
         Connections = new(node, Facts) { Ages = new(node, Storage.Features.EntryAges) };
         Effects = new(node, Storage.Store, Outputs, Topics, Connections);
         Calls = new(Router, Outputs.Calls, Storage);

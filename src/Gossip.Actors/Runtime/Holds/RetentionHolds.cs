@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// It exists from the first stored event of the class on, whether the class runs here or not.
 /// Nothing goes but what each holder has released since this node started.
 /// </summary>
-internal sealed class RetentionHolds
+internal sealed class RetentionHolds(NodeFacts? facts = null)
 {
     public const string Prefix = "entities/";
 
@@ -30,8 +30,8 @@ internal sealed class RetentionHolds
     /// <summary>The holds of latest-value topics, which apply first.</summary>
     public LatestHolds Latest { get; } = new();
 
-    /// <summary>Null unless the store is shared. It is set while the node is built.</summary>
-    public SharedHolds? Shared { get; set; }
+    /// <summary>Null unless the store is shared.</summary>
+    public ISharedHolds? Shared => facts?.Siblings?.Holds;
 
     /// <summary>The consumers and peers that need entries. It is set while the node is built.
     /// </summary>

@@ -10,8 +10,9 @@ namespace Gossip.Actors.Runtime;
 /// their terms when a topic is measured, and again before each deletion. Thread-safe.
 /// </summary>
 internal sealed class SharedHolds(
-    NodeContext node, SharedStore store, NodeFacts facts, CarriedTopics topics) : ISharedRetention
+    NodeContext node, OtherSeats seats, NodeFacts facts, CarriedTopics topics) : ISharedHolds
 {
+    private readonly SharedStore _store = seats.Store;
     private readonly ConcurrentDictionary<TopicId, TopicTerms> _terms = new();
     private readonly ConcurrentDictionary<TopicId, Measurement> _measurements = new();
 
@@ -21,10 +22,9 @@ internal sealed class SharedHolds(
     /// <summary>The keys of deleted seats, whose entries are still this database's own.</summary>
     public IReadOnlySet<Did> FormerKeys { get; set; } = ImmutableHashSet<Did>.Empty;
 
-    /// <inheritdoc cref="StoreClock.Jumps"/>
-    public long ClockJumps => store.Clock.Jumps;
+    public long ClockJumps => _store.Clock.Jumps;
 
-    public bool IsSeat(Did key) => facts.HasSeatHere(key) || FormerKeys.Contains(key);
+    public bool IsSeat(Did key) => seats.Includes(key) || FormerKeys.Contains(key);
 
     public bool IsBounded(TopicId topic) => Find(topic)?.Limits.IsBounded == true;
 
@@ -32,27 +32,21 @@ internal sealed class SharedHolds(
         _measurements.GetValueOrDefault(topic) is not { } measured ? (SharedLimits.None, false)
 
         // This node's clock decides which messages have expired.
-        : facts.Seats!.AgreesWithServerClock ? (measured.Limits, measured.IsHeld)
+        : seats.ConfirmsClock ? (measured.Limits, measured.IsHeld)
         : (measured.Limits with { DeletesExpired = false }, measured.IsHeld);
 
     public bool HasTurn(TopicId topic)
     {
-        var now = Math.Max(0, node.Now.UnixMilliseconds - store.Clock.Lead);
+        var now = Math.Max(0, node.Now.UnixMilliseconds - _store.Clock.Lead);
         var interval = (long)Math.Ceiling(node.Options.Retention.SweepInterval.TotalMilliseconds);
         return Find(topic)?.HasTurn(now / interval) == true;
     }
 
-    /// <summary>
-    /// Whether another seat may replay a topic, or wants what this node's limits would skip in a
-    /// first copy.
-    /// </summary>
     public bool NeedsHistory(TopicName name) => !name.IsInMemory && topics.Find(name) is { } topic
         && (Find(topic.Id) is not { Own: not null } terms || terms.MayBeReplayedByOthers
             || (facts.FirstCopies.ContainsKey(topic.Id)
                 && terms.IsWantedBeyond(topics.LimitsOf(topic.Id)?.Sparing ?? default)));
 
-    /// <summary>Call it before a topic starts, because the first member may offer to skip history.
-    /// </summary>
     public async Task PrepareAsync(TopicRef topic, CancellationToken stop)
     {
         if (node.Options.HasSeatlessMembers && !topic.Name.IsInMemory)
@@ -66,17 +60,17 @@ internal sealed class SharedHolds(
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public async Task<TopicTerms> ReadAsync(TopicId topic, CancellationToken stop)
     {
-        var rows = await store.ReadTermsAsync(topic, stop).ConfigureAwait(false);
-        return _terms[topic] = new(rows[topic], facts.Seats!);
+        var rows = await _store.ReadTermsAsync(topic, stop).ConfigureAwait(false);
+        return _terms[topic] = new(rows[topic], seats.View!);
     }
 
     /// <summary>Reads the terms of all topics of this seat, in one statement.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public async Task<Dictionary<TopicId, TopicTerms>> ReadAllAsync(CancellationToken stop)
     {
-        var rows = await store.ReadTermsAsync(topic: null, stop).ConfigureAwait(false);
+        var rows = await _store.ReadTermsAsync(topic: null, stop).ConfigureAwait(false);
         var all = rows.ToDictionary(
-            topic => topic.Key, topic => _terms[topic.Key] = new(topic, facts.Seats!));
+            topic => topic.Key, topic => _terms[topic.Key] = new(topic, seats.View!));
         foreach (var left in _terms.Keys.Where(topic => !all.ContainsKey(topic)))
         {
             _terms.TryRemove(left, out _);
@@ -86,26 +80,15 @@ internal sealed class SharedHolds(
         return all;
     }
 
-    /// <summary>
-    /// Returns the time before which no application recognizes a message id any more. It is not
-    /// later than the server's clock allows.
-    /// </summary>
-    /// <param name="now">The time by this node's clock.</param>
-    /// <param name="stop">Cancels the read.</param>
     public async Task<long> FindIdWindowStartAsync(long now, CancellationToken stop)
     {
         var unknown = new GossipRetentionOptions().MessageIdWindow;
         var window = (await ReadAllAsync(stop).ConfigureAwait(false)).Values
             .SelectMany(topic => topic.Others, (_, seat) => seat.Stored?.IdWindow ?? unknown)
             .Append(node.Options.Retention.MessageIdWindow).Max();
-        return Math.Min(now, facts.Seats!.List.ServerTime) - (long)window.TotalMilliseconds;
+        return Math.Min(now, seats.View!.List.ServerTime) - (long)window.TotalMilliseconds;
     }
 
-    /// <summary>Adds the holds of the other seats to a measurement, and notes their limits.
-    /// </summary>
-    /// <param name="measured">It must have this node's own holds.</param>
-    /// <param name="jumps"><see cref="StoreClock.Jumps"/> before the measurement began.</param>
-    /// <param name="stop">Cancels the read.</param>
     public async Task<Signal.StorageMeasured> ApplyAsync(
         Signal.StorageMeasured measured, long jumps, CancellationToken stop)
     {
@@ -119,17 +102,13 @@ internal sealed class SharedHolds(
         return held;
     }
 
-    /// <summary>
-    /// Lowers floors to what every seat has released. Returns none if the limits or a clock have
-    /// changed since the measurement, or if a topic actor has come to rest.
-    /// </summary>
     public async Task<ImmutableArray<Dot>> ClipAsync(
         TopicId topic, ImmutableArray<Dot> floors, CancellationToken stop)
     {
         TopicTerms terms;
         try
         {
-            await store.CheckClockAsync(stop).ConfigureAwait(false);
+            await _store.CheckClockAsync(stop).ConfigureAwait(false);
             terms = await ReadAsync(topic, stop).ConfigureAwait(false);
         }
         catch (StoreException)
@@ -138,9 +117,9 @@ internal sealed class SharedHolds(
             return [];
         }
 
-        if (facts.Seats!.IsCutOff(node.Now.Elapsed)
+        if (seats.View!.IsCutOff(node.Now.Elapsed)
             || _measurements.GetValueOrDefault(topic) is not { } measured
-            || (measured.Limits, measured.Jumps) != (terms.Limits, store.Clock.Jumps)
+            || (measured.Limits, measured.Jumps) != (terms.Limits, _store.Clock.Jumps)
             || terms.RestingHolds.Any(hold => !measured.Terms.RestingHolds.Any(known =>
                 (known.Seat, known.Kind) == (hold.Seat, hold.Kind) && known.End <= hold.End)))
         {

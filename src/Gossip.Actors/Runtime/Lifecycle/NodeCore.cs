@@ -19,7 +19,7 @@ internal sealed class NodeCore
     {
         Setup = setup;
         var (resources, given) = (setup.Resources, setup.Parts);
-        var (plan, lease) = (AkkaShutdown.PlanFor(setup, system), resources.Lease);
+        var plan = AkkaShutdown.PlanFor(setup, system);
 
         // The frame.
         Lifecycle = new(plan, setup.Stages, setup.Clock.Time, logger);
@@ -40,7 +40,6 @@ internal sealed class NodeCore
         var (peers, expected) = (Peers.Administration, Peers.Expectations);
         akka.AddCluster(frame, peers);
         Conditions = TopicConditions.Build(frame, expected, () => peers.Discovered);
-        SeatCatchUp = lease is null ? null : SeatCatchUp.Build(frame, lease, Conditions);
         Tracer = new(
             Context, StoreAccess, Outputs.Faults, Outputs.History, Outputs.Purges, frame.Calls,
             frame.Router, frame.Effects.Reports, frame.Connections);
@@ -48,12 +47,11 @@ internal sealed class NodeCore
 
         // Publishing, reading and joining.
         var missingAcks = new MissingAcksReport(frame.Outputs.Status);
-        Messaging = new(
-            frame, given.Messages, expected, Conditions, SeatCatchUp, missingAcks.Explain);
+        Messaging = new(frame, given.Messages, expected, Conditions, missingAcks.Explain);
         Administration = new(
             frame, Conditions, Messaging.Publisher, resources.Signer, resources.PendingKey,
             StartTopicAsync);
-        Gates = ActionGates.Build(frame, Conditions, SeatCatchUp);
+        Gates = ActionGates.Build(frame, Conditions);
         Status = new(
             frame, resources.Listener, resources.DialingTransport, () => akka.IsMember, Messaging,
             Conditions, Administration.KeyRotation, damaged);
@@ -104,8 +102,6 @@ internal sealed class NodeCore
     public EntryTracer Tracer { get; }
 
     public PeerCopies Copies { get; }
-
-    public SeatCatchUp? SeatCatchUp { get; }
 
     public StatusParts Status { get; }
 

@@ -8,7 +8,6 @@ internal sealed class MessagingParts
 {
     public MessagingParts(
         NodeFrame frame, MessageTypes types, IPeerExpectations peers, TopicConditions conditions,
-        ISeatCatchUp? seats,
         Func<TopicId, ImmutableArray<Receipt>, int, AcknowledgementException> explainMissingAcks)
     {
         var (node, storage, topics) = (frame.Node, frame.Storage, frame.Topics);
@@ -29,7 +28,7 @@ internal sealed class MessagingParts
         var repeats = new RepeatFinder(node, Ids, KeyRecovery, Publisher.ThrowIfClosed);
         Outgoing = new(writer, new HeaderReview(node.Logger), repeats, Publisher, PeerWait)
         {
-            Order = seats is null ? null : Publisher.CreateOrder(seats),
+            Order = node.Options.HasSeat ? Publisher.CreateOrder(facts) : null,
         };
         Incoming = new(
             node, storage, topics, frame.Watermarks, facts, Ids, outputs.ReaderWatch, conditions,

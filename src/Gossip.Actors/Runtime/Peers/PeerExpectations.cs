@@ -20,12 +20,11 @@ internal sealed class PeerExpectations(
 
     // Another service may be scaled to zero, so no instance waits to be dialed by one.
     public bool AwaitsMembers =>
-        CanHaveOlderMembers && _isKnownToMembers && facts.Outside?.AreAllServices != true;
+        CanHaveOlderMembers && _isKnownToMembers && facts.Siblings?.AreOutsidersServices != true;
 
     // A member with a disk can dial in with the database's secret, which no setting shows.
     public bool HasOnlySeatedMembers => !_options.HasSeatlessMembers && !DiscoversPeers
-        && facts.Outside is { HasMetDisk: false } notes
-        && (notes.HasWatched || !facts.RemembersSeatlessMember);
+        && facts.Siblings?.HaveMetNoDisk == true;
 
     /// <summary>Whether the settings let any peer replicate a public topic.</summary>
     public bool CanSharePublicTopics => CanHaveMembers || !_options.HasGuests;
@@ -66,10 +65,10 @@ internal sealed class PeerExpectations(
         || (CanHaveMembers && (HasBootstrap || DiscoversPeers || HasOtherSeats))
         || facts.FindAwaitedMembers(node).Any();
 
-    private bool HasOccupiedSeats => facts.Seats?.Occupied.Any() == true;
+    private bool HasOccupiedSeats => facts.Siblings?.AnyRuns == true;
 
     // Vacant seats count too, because all instances may be starting again at the same time.
-    private bool HasOtherSeats => facts.Seats?.List.Seats.Length > 1;
+    private bool HasOtherSeats => facts.Siblings?.Keys.Count() > 1;
 
     // The file of known peers also has the address of this node.
     private bool SeeksOrRemembersPeers => _options.HasSeat

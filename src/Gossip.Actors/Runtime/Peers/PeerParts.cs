@@ -44,8 +44,7 @@ internal sealed class PeerParts
 
         void AwaitClockWitness()
         {
-            if (Expectations.ExpectsClockWitness
-                && frame.Facts.Seats?.AgreesWithServerClock != true)
+            if (Expectations.ExpectsClockWitness && frame.Facts.Siblings?.ConfirmsClock != true)
             {
                 node.Clock.AwaitWitness(node.Options.Times.CatchUpTimeout);
             }

@@ -11,10 +11,11 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class NodeOutputs
 {
-    public NodeOutputs(NodeContext node)
+    public NodeOutputs(NodeContext node, IReadOnlyList<ISiblings>? siblings = null)
     {
         var (options, time) = (node.Options, node.Time);
-        Facts = new() { Members = new() { ReadClockAdvance = () => node.Clock.Advance } };
+        Facts = new(siblings) { Members = new() { ReadClockAdvance = () => node.Clock.Advance } };
+        Holds = new(Facts);
         Foreign = new(node.Self.Did, node.Now.UnixMilliseconds);
         (Readers, ReplicationAcks, Faults) = (new(time), new(options, time), new(time));
         ReplayHolds = new(time) { Logger = node.Logger };
@@ -56,7 +57,7 @@ internal sealed class NodeOutputs
 
     public ErasureWatchers Erasures { get; } = new();
 
-    public RetentionHolds Holds { get; } = new();
+    public RetentionHolds Holds { get; }
 
     public ReplayHolds ReplayHolds { get; }
 

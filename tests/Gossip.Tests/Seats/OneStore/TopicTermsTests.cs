@@ -41,10 +41,10 @@ public sealed class TopicTermsTests
     public void A_peer_has_a_seat_as_soon_as_the_list_that_admitted_it_says_so()
     {
         var (known, added) = (Held(2), Held(3));
-        NodeFacts facts = new() { Seats = ViewOf(known), LatestSeats = () => ViewOf(added).List };
+        var (view, latest) = (ViewOf(known), ViewOf(added).List);
 
-        Assert.True(facts.HasSeatHere(added.Did));
-        Assert.False(facts.HasSeatHere(Held(4).Did));
+        Assert.True(OtherSeats.Includes(added.Did, latest, view));
+        Assert.False(OtherSeats.Includes(Held(4).Did, latest, view));
     }
 
     [Theory]

@@ -13,7 +13,8 @@ namespace Gossip.Actors.Entities.Runtime;
 /// </summary>
 internal sealed class EntityTopic(
     TopicRef topic, Did self, StoreAccess storage, NodeOutputs outputs, Publisher publisher,
-    PeerWait peers, TopicAdministration administration, TopicConditions conditions)
+    PeerWait peers, TopicAdministration administration, TopicConditions conditions,
+    OtherSeats? seats)
 {
     private readonly TopicId _id = topic.Id;
     private Successions? _successions;
@@ -23,9 +24,9 @@ internal sealed class EntityTopic(
     public IEntryStore Store => storage.Store;
 
     /// <summary>Null without a shared database.</summary>
-    public SharedStore? SharedStore => storage.Features.Database as SharedStore;
+    public SharedStore? SharedStore => seats?.Store;
 
-    public SeatView? Seats => outputs.Facts.Seats;
+    public SeatView? Seats => seats?.View;
 
     /// <summary>The last position that readers can see.</summary>
     public long Newest => outputs.Watermarks.Of(_id);

@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// The calls that arrive during a commit share one catch-up, and then one commit. If each caught up
 /// at once, callers in a loop would stay in two groups that wait for each other's commits.
 /// </remarks>
-internal sealed class KeyOrder(ISeatCatchUp seats, PublishAccumulator accumulator)
+internal sealed class KeyOrder(NodeFacts facts, PublishAccumulator accumulator)
 {
     /// <summary>Has a topic until all its calls have begun their writes.</summary>
     private readonly ConcurrentDictionary<TopicId, List<Call>> _waiting = new();
@@ -22,7 +22,7 @@ internal sealed class KeyOrder(ISeatCatchUp seats, PublishAccumulator accumulato
 
     /// <summary>Returns whether a write must go through <see cref="WriteAsync"/>.</summary>
     public bool MustWait(TopicId topic, bool hasKey) =>
-        hasKey ? seats.Covers(topic) : _waiting.ContainsKey(topic);
+        hasKey ? facts.FollowsSiblings(topic) : _waiting.ContainsKey(topic);
 
     /// <exception cref="GossipException">store-…, topic-unknown, stopped.</exception>
     public async Task<T> WriteAsync<T>(
@@ -56,8 +56,9 @@ internal sealed class KeyOrder(ISeatCatchUp seats, PublishAccumulator accumulato
         {
             await accumulator.WaitForAnswerAsync(topic).ConfigureAwait(false);
             var calls = TakeAll(topic);
-            var caughtUp =
-                calls.Exists(call => call.HasKey) ? seats.CatchUpAsync(topic) : Task.CompletedTask;
+            var caughtUp = calls.Exists(call => call.HasKey)
+                ? facts.Siblings!.CatchUpAsync(topic)
+                : Task.CompletedTask;
             await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             accumulator.Gather(topic, () => calls.ForEach(call => call.Begin(caughtUp)));
         }

@@ -51,7 +51,7 @@ internal sealed class Publisher
     public Task WaitForAnswerAsync(TopicId topic) => _accumulator.WaitForAnswerAsync(topic);
 
     /// <summary>Creates what orders the writes with keys among the seats of a database.</summary>
-    public KeyOrder CreateOrder(ISeatCatchUp seats) => new(seats, _accumulator);
+    public KeyOrder CreateOrder(NodeFacts facts) => new(facts, _accumulator);
 
     /// <summary>Commits one payload. Returns null if it would have to wait for a place.</summary>
     public Task<Receipt>? TryPublishAsync(TopicId topic, Payload payload)

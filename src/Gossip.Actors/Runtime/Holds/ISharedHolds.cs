@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The part of <see cref="ISiblings"/> that keeps this node from deleting what they still need.
+/// Thread-safe.
+/// </summary>
+internal interface ISharedHolds : ISharedRetention
+{
+    /// <inheritdoc cref="StoreClock.Jumps"/>
+    long ClockJumps { get; }
+
+    /// <summary>
+    /// Whether a sibling may replay a topic, or wants what this node's limits would skip in a first
+    /// copy.
+    /// </summary>
+    bool NeedsHistory(TopicName name);
+
+    /// <summary>Call it before a topic starts, because the first member may offer to skip history.
+    /// </summary>
+    Task PrepareAsync(TopicRef topic, CancellationToken stop);
+
+    /// <summary>
+    /// Returns the time before which no application recognizes a message id any more. It is not
+    /// later than the server's clock allows.
+    /// </summary>
+    /// <param name="now">The time by this node's clock.</param>
+    /// <param name="stop">Cancels the read.</param>
+    Task<long> FindIdWindowStartAsync(long now, CancellationToken stop);
+
+    /// <summary>Adds the holds of the siblings to a measurement, and notes their limits.</summary>
+    /// <param name="measured">It must have this node's own holds.</param>
+    /// <param name="jumps"><see cref="ClockJumps"/> before the measurement began.</param>
+    /// <param name="stop">Cancels the read.</param>
+    Task<Signal.StorageMeasured> ApplyAsync(
+        Signal.StorageMeasured measured, long jumps, CancellationToken stop);
+
+    /// <summary>
+    /// Lowers floors to what every sibling has released. Returns none if the limits or a clock have
+    /// changed since the measurement, or if a topic actor has come to rest.
+    /// </summary>
+    Task<ImmutableArray<Dot>> ClipAsync(
+        TopicId topic, ImmutableArray<Dot> floors, CancellationToken stop);
+}
