@@ -10,6 +10,8 @@ public sealed partial class GossipNode
 {
     internal Erasing Erasing => _features.Erasing;
 
+    internal MessageFinder Finder => _features.Finder;
+
     /// <summary>
     /// Erases the messages with a partition key in a topic, with their dead letters and those that
     /// are delayed or wait in an outbox. All other messages keep their places. A node can erase

@@ -45,8 +45,9 @@ internal sealed class NodeFeatures
         // These are built on the public API.
         ConsumerGroups = new(node, frame.Node, frame.Storage, frame.Topics, Groups);
         Delayed = new(node, frame, core.Gates, topics, messaging);
+        Finder = MessageFinder.Build(frame, Groups, Delayed);
         var eraser = new MessageEraser(frame, publisher, Latest, Seats?.Deletion);
-        Erasing = new(frame, eraser, TopicActors, Delayed, Groups, Seats?.CatchUp);
+        Erasing = new(frame, eraser, TopicActors, Delayed, Finder.Keys, Seats?.CatchUp);
         Requests = new(node, frame, Fleet.Roster, topics, publisher);
         Entities = new(node, frame);
         Mqtt = new(node);
@@ -84,6 +85,8 @@ internal sealed class NodeFeatures
     public ConsumerGroups ConsumerGroups { get; }
 
     public DelayedMessages Delayed { get; }
+
+    public MessageFinder Finder { get; }
 
     public Erasing Erasing { get; }
 

@@ -50,10 +50,10 @@ internal sealed class HostedHandlers(
     {
         var firstCheck = new Lazy<long>(node.Time.GetTimestamp);
         var limit = node.Options.Times.CatchUpTimeout;
-        node.Readiness.FindHostReason = () =>
+        node.Readiness.AddHostCheck(() =>
             IsStopping ? "the application is stopping, so its responders take no requests"
             : IsStarting ? ExplainStart()
-            : null;
+            : null);
 
         string? ExplainStart()
         {

@@ -17,17 +17,8 @@ internal static class OutboxBacklogs
         if (registered?.IsService(typeof(IOutboxBacklog)) != false)
         {
             node.Idle.AddOutbox(stop => FindDueAsync(node, services, stop));
-            node.DelayedMessages.ReadRows = async (topic, name, stop) =>
-            {
-                var found = await Task.WhenAll(services.GetServices<IOutboxBacklog>()
-                        .Select(outbox => outbox.ListTimersAsync(topic, name, stop)))
-                    .ConfigureAwait(false);
-                return [.. found.SelectMany(timers => timers)];
-            };
-            node.Erasing.EraseRows = async (topic, key, stop) => (await Task
-                .WhenAll(services.GetServices<IOutboxBacklog>()
-                    .Select(outbox => outbox.EraseAsync(topic, key, stop)))
-                .ConfigureAwait(false)).Sum();
+            node.DelayedMessages.Outboxes.AddRange(
+                new[] { services }.SelectMany(lazily => lazily.GetServices<IOutboxBacklog>()));
         }
     }
 

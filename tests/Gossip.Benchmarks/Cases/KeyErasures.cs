@@ -67,20 +67,20 @@ internal sealed class KeyErasures : ICase
                 }
             });
             await node.Groups.ResetAsync("orders", "billing", StartAt.Beginning);
-            var index = await TimeAsync(() => node.Erasing.Keys.Job.Run(default));
+            var index = await TimeAsync(() => node.Finder.Keys.Job.Run(default));
             List<double> stories = [], finds = [], erasures = [];
             var keys = Enumerable.Range(0, Keys).Select(i => $"c{i * customers / Keys}").ToList();
             foreach (var key in Enumerable.Repeat(keys, StoryRounds).SelectMany(all => all))
             {
                 stories.Add(await TimeAsync(async () => Check(
                     key,
-                    (await node.Erasing.Finder.FindAsync(key, t => !t.IsInternal, PerKey, default))
+                    (await node.Finder.FindAsync(key, t => !t.IsInternal, PerKey, default))
                         .Messages.Count)));
             }
 
             foreach (var key in keys)
             {
-                finds.Add(await TimeAsync(() => node.Erasing.Keys.FindAsync(topic, key, default)));
+                finds.Add(await TimeAsync(() => node.Finder.Keys.FindAsync(topic, key, default)));
                 erasures.Add(await TimeAsync(
                     async () => Check(key, (await node.EraseAsync("orders", key)).Messages)));
             }

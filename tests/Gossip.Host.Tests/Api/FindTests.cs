@@ -1,5 +1,7 @@
 using System.Net;
 using Gossip.Actors;
+using Gossip.Actors.Packages;
+using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -220,7 +222,7 @@ public sealed class FindTests : IAsyncLifetime
         var newest = (await Node.PublishAsync("orders", "bad two")).Id;
         await Node.Groups.WaitUntilIdleAsync("orders", "billing");
 
-        Node.Erasing.Keys.VisitMax = 1;
+        Node.Finder.Keys.VisitMax = 1;
 
         await UntilAsync(newest, "billing", "dead-letter");
         var group = (await UntilAsync(oldest, "billing", "handled")).Messages[0].Groups[0];
@@ -231,7 +233,7 @@ public sealed class FindTests : IAsyncLifetime
     public async Task An_outbox_that_fails_does_not_hide_the_messages()
     {
         await PublishAsync("orders", "o1", "placed");
-        Node.DelayedMessages.ReadRows = (_, _, _) => throw new TimeoutException();
+        Node.DelayedMessages.Outboxes.AddRange([new FailingOutbox()]);
 
         var story = await FindAsync("o1");
 
@@ -406,5 +408,14 @@ public sealed class FindTests : IAsyncLifetime
         var command = output.Split($"{purpose}: gossip ")[1].Split('\n')[0];
         var (code, _, error) = await InProcess.RunAsync(command.Split(' '));
         Assert.True(code == ExitCode.Done, error);
+    }
+
+    private sealed class FailingOutbox : IOutboxBacklog
+    {
+        public Task<IEnumerable<(string? Topic, string Description)>> FindDueAsync(
+            CancellationToken stop) => throw new TimeoutException();
+
+        public Task<OutboxTimer[]> ListTimersAsync(
+            TopicName? topic, string? name, CancellationToken stop) => throw new TimeoutException();
     }
 }

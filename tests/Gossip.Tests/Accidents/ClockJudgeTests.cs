@@ -115,7 +115,7 @@ public sealed class ClockJudgeTests
         var changes = new List<bool>();
         var content = new Payload(default, [new(MessageExpiry.Header, $"{Today}")]);
         table.Offer(new("key", 1, default, 0, content));
-        table.Changed = (_, hadValue) => changes.Add(hadValue);
+        table.Changed += (_, hadValue) => changes.Add(hadValue);
 
         table.Expire(Today + Hour);
         table.Expire(Today - Hour);

@@ -31,7 +31,7 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         await PublishAsync(node, "ann-late", "bob-late");
 
         store.Counts.Value = [];
-        var found = await node.Erasing.Keys.FindAsync(News, "ann", default);
+        var found = await node.Finder.Keys.FindAsync(News, "ann", default);
 
         Assert.Equal(
             [(1, Others), (51, Others), (101, Others), (Entries + 1, 0)],
@@ -39,18 +39,18 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         Assert.InRange(store.Counts.Value.Sum(), 4, Entries / 4);
 
         store.Counts.Value = [];
-        var story = await node.Erasing.Finder.FindAsync("ann", _ => true, 3, default);
+        var story = await node.Finder.FindAsync("ann", _ => true, 3, default);
 
         Assert.Equal([51, 101, Entries + 1], story.Messages.Select(each => each.Header.Seq));
         Assert.Equal((1, null), (story.Omitted, story.Warning));
         Assert.InRange(store.Counts.Value.Sum(), 4, Entries / 4);
 
-        node.Erasing.Keys.VisitMax = 1;
-        story = await node.Erasing.Finder.FindAsync("ann", _ => true, 3, default);
+        node.Finder.Keys.VisitMax = 1;
+        story = await node.Finder.FindAsync("ann", _ => true, 3, default);
 
         Assert.Equal([101, Entries + 1], story.Messages.Select(each => each.Header.Seq));
         Assert.Contains("not counted", story.Warning, StringComparison.Ordinal);
-        Assert.Equal(4, (await node.Erasing.Keys.FindAsync(News, "ann", default)).Count);
+        Assert.Equal(4, (await node.Finder.Keys.FindAsync(News, "ann", default)).Count);
         await cluster.StopAsync(node);
     }
 
@@ -65,7 +65,7 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         var progress = (long)(await shop.QueryAsync(
             "SELECT position FROM gossip_seats.partition_key_progress"))!;
         Assert.Equal((progress * Others) + 3, await CountRowsAsync(shop));
-        var story = await other.Erasing.Finder.FindAsync("ann", _ => true, 10, default);
+        var story = await other.Finder.FindAsync("ann", _ => true, 10, default);
         Assert.Equal([1, 51, 101], story.Messages.Select(each => each.Header.Seq));
         await PublishAsync(one, "ann-secret", "eve-secret", "bob-late");
 
@@ -94,7 +94,7 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
         await Cluster.UntilAsync(
             async () =>
             {
-                await node.Erasing.Keys.Job.Run(default);
+                await node.Finder.Keys.Job.Run(default);
                 return await CountRowsAsync(shop) <= Others;
             },
             () => "The rows stay.");
@@ -138,9 +138,9 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
 
         node = await cluster.StartAsync("shop", null);
 
-        Assert.Equal(3, (await node.Erasing.Keys.FindAsync(News, "ann", default)).Count);
+        Assert.Equal(3, (await node.Finder.Keys.FindAsync(News, "ann", default)).Count);
         await IndexAsync(node);
-        Assert.Equal(3, (await node.Erasing.Keys.FindAsync(News, "ann", default)).Count);
+        Assert.Equal(3, (await node.Finder.Keys.FindAsync(News, "ann", default)).Count);
     }
 
     private static Task<GossipNode> StartAsync(Instances shop) =>
@@ -165,8 +165,8 @@ public sealed class KeyIndexTests(PostgresServer server) : IClassFixture<Postgre
     private static Task IndexAsync(GossipNode node) => Cluster.UntilAsync(
         async () =>
         {
-            await node.Erasing.Keys.Job.Run(default);
-            return (await node.Erasing.Keys.IndexOf(News.Id)!.FindAsync(News.Id, 0, default))
+            await node.Finder.Keys.Job.Run(default);
+            return (await node.Finder.Keys.IndexOf(News.Id)!.FindAsync(News.Id, 0, default))
                 .Through > Entries - 25;
         },
         () => "The index is behind.");

@@ -7,13 +7,15 @@ namespace Gossip.Actors.Runtime;
 /// <see cref="TopicRef.AllOfMembers"/> those of all cluster members.
 /// </summary>
 internal sealed class MemberTopics(
-    NodeFrame frame, TopicAdministration administration, LatestTopics latest)
+    NodeFrame frame, TopicAdministration administration, LatestTopics latest) : IEffectRecipient
 {
     /// <summary>
     /// The ordinary topics that this run has joined because of an offer. A peer enables latest
     /// values only in these, so that it cannot delete what somebody has chosen to keep here.
     /// </summary>
     private readonly HashSet<JoinedTopic> _copied = [];
+
+    private readonly OfferedMemberTopics _offers = new();
 
     public static void AddTo(
         NodeFrame frame, TopicAdministration administration, LatestTopics latest)
@@ -24,20 +26,28 @@ internal sealed class MemberTopics(
         }
 
         var topics = new MemberTopics(frame, administration, latest);
+        frame.Roles.Add<IEffectRecipient>(topics);
         frame.Lifecycle.OnStart(StartStage.Peers, () => frame.Jobs.Start(new(
             "member-topics", "The node cannot join the topics of its cluster members",
             topics.JoinAllAsync)
         {
             Area = ProblemArea.Topic,
-            NextChange = () => frame.Facts.OfferedTopics.NextOffer,
+            NextChange = () => topics._offers.NextOffer,
         }));
+    }
+
+    public void Take(Effect effect)
+    {
+        if (effect is Effect.JoinMemberTopic offer)
+        {
+            _offers.Add(offer);
+        }
     }
 
     /// <summary>An offer stays until it is settled, so a failure is followed by a retry.</summary>
     private async Task JoinAllAsync(CancellationToken stop)
     {
-        var offers = frame.Facts.OfferedTopics;
-        foreach (var offer in offers.All)
+        foreach (var offer in _offers.All)
         {
             var topic = offer.Topic;
             var isNew = await administration.JoinMemberTopicAsync(topic, stop)
@@ -55,7 +65,7 @@ internal sealed class MemberTopics(
                 _copied.Remove(joined);
             }
 
-            offers.Remove(offer);
+            _offers.Remove(offer);
         }
     }
 

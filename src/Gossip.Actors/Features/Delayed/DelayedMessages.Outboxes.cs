@@ -25,12 +25,6 @@ internal sealed partial class DelayedMessages
     private readonly Lock _versionGate = new();
     private long _lastVersion;
 
-    /// <summary>
-    /// Lists the rows in the outboxes of the node's application, or those with a topic or a name.
-    /// </summary>
-    public Func<TopicName?, string?, CancellationToken, Task<OutboxTimer[]>> ReadRows { get; set; }
-        = (_, _, _) => Task.FromResult<OutboxTimer[]>([]);
-
     /// <summary>Returns the version of a write that is made now, and replaces what is known.
     /// </summary>
     public long NextVersion(TopicRef? topic, string name, long? replaced = null)
@@ -111,7 +105,7 @@ internal sealed partial class DelayedMessages
     public async Task<OutboxTimer[]> ListRowsAsync(TopicRef? topic, CancellationToken stop)
     {
         List<OutboxTimer> valid = [];
-        var all = await ReadRows(topic?.Name, null, stop).ConfigureAwait(false);
+        var all = await Outboxes.ListTimersAsync(topic?.Name, null, stop).ConfigureAwait(false);
         foreach (var rows in all.GroupBy(row => row.Topic))
         {
             var view = await ReadAsync(_node.Find(rows.Key), stop).ConfigureAwait(false);

@@ -37,12 +37,15 @@ internal sealed partial class DelayedMessages : IScheduleStore
 
         // It is set afterwards, because schedules are written through that pipeline themselves.
         _outgoing.Schedules = this;
-        frame.Lifecycle.OnStart(
-            StartStage.Intake, () => _topics.StartAll(frame.Facts.OfferedSchedules));
+        frame.Roles.Add<IEffectRecipient>(_topics);
+        frame.Roles.Add<ITopicConsumer>(Recurring);
+        frame.Lifecycle.OnStart(StartStage.Intake, _topics.StartAll);
         frame.Lifecycle.OnStart(StartStage.Intake, Recurring.Start);
     }
 
     public RecurringMessages Recurring { get; }
+
+    public ApplicationOutboxes Outboxes { get; } = new();
 
     /// <summary>It reads the schedules themselves, because the queues follow them with a delay.
     /// </summary>
@@ -122,7 +125,7 @@ internal sealed partial class DelayedMessages : IScheduleStore
     {
         _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         await _topics.OpenAsync(topic).ConfigureAwait(false);
-        var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
+        var rows = await Outboxes.ListTimersAsync(topic.Name, id, stop).ConfigureAwait(false);
         await CatchUpAsync(topic).AbandonOn(stop).ConfigureAwait(false);
         UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
         using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
@@ -187,7 +190,7 @@ internal sealed partial class DelayedMessages : IScheduleStore
         var until = await FindWaitAsync(topic, id, [], stop).ConfigureAwait(false);
         if (until is null)
         {
-            var rows = await ReadRows(topic.Name, id, stop).ConfigureAwait(false);
+            var rows = await Outboxes.ListTimersAsync(topic.Name, id, stop).ConfigureAwait(false);
             until = await FindWaitAsync(topic, id, rows, stop).ConfigureAwait(false);
         }
 

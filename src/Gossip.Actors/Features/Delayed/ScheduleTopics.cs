@@ -12,12 +12,20 @@ namespace Gossip.Actors.Delayed;
 /// </summary>
 internal sealed class ScheduleTopics(
     GossipNode node, CarriedTopics topics, TopicAdministration administration, ScheduleParts parts)
+    : IEffectRecipient
 {
     /// <summary>How soon delayed messages continue after an attempt to leave has failed.</summary>
     private static readonly TimeSpan LeaveCheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The topics that have a job, each with its runner while there is one.</summary>
     private readonly ConcurrentDictionary<TopicId, ScheduleRunner?> _running = new();
+
+    /// <summary>
+    /// The topics for which a member has schedules. Its reader waits for nothing else, and it has
+    /// room for all topics of a node.
+    /// </summary>
+    private readonly Channel<TopicId> _offered =
+        Channel.CreateBounded<TopicId>(Wire.WireLimits.TopicsMax);
 
     /// <summary>A queue outlives a runner that fails, because it measures the delays.</summary>
     private readonly ConcurrentDictionary<TopicId, ScheduleQueue> _queues = new();
@@ -33,17 +41,24 @@ internal sealed class ScheduleTopics(
 
     /// <summary>Starts to publish the schedules in the store, and those that members offer.
     /// </summary>
-    /// <param name="offered">The topics for which a member has schedules.</param>
-    public void StartAll(ChannelReader<TopicId> offered)
+    public void StartAll()
     {
         node.AddProblemSource(
             () => _running.Select(topic => topic.Value?.Problem).OfType<NodeProblem>());
         node.Jobs.Start(new(
             "schedule-offers", "The node cannot look for delayed messages",
-            stop => FollowOffersAsync(offered, stop))
+            stop => FollowOffersAsync(_offered, stop))
         {
             Area = ProblemArea.Topic,
         });
+    }
+
+    public void Take(Effect effect)
+    {
+        if (effect is Effect.JoinSchedules(var topic))
+        {
+            _offered.Writer.TryWrite(topic);
+        }
     }
 
     /// <exception cref="GossipException">topic-reserved, topics-too-many, store-….</exception>

@@ -16,29 +16,18 @@ internal sealed class Erasing
     private readonly SeatCatchUp? _seats;
     private readonly DelayedMessages _delayed;
     private readonly MessageEraser _eraser;
+    private readonly KeyLookup _keys;
     private readonly LetterErasure _letters;
 
     public Erasing(
         NodeFrame frame, MessageEraser eraser, TopicActors actors, DelayedMessages delayed,
-        GroupParts groups, SeatCatchUp? seats)
+        KeyLookup keys, SeatCatchUp? seats)
     {
         (_frame, _eraser, _delayed, _seats) = (frame, eraser, delayed, seats);
-        Keys = new(frame);
-        Finder = new(frame, Keys, new(frame, Keys, groups), delayed);
+        _keys = keys;
         _letters = new(frame, actors, eraser);
-        frame.StartJobAt(StartStage.Intake, Keys.Job);
         frame.StartJobAt(StartStage.Intake, _letters.Job);
     }
-
-    public KeyLookup Keys { get; }
-
-    public MessageFinder Finder { get; }
-
-    /// <summary>Removes the messages with a key from the outboxes of the node's application.
-    /// </summary>
-    /// <returns>The number of those that were never published.</returns>
-    public Func<TopicName, string, CancellationToken, Task<int>> EraseRows { get; set; } =
-        (_, _, _) => Task.FromResult(0);
 
     /// <param name="id">The entry.</param>
     /// <param name="index">The message; null for all.</param>
@@ -130,7 +119,7 @@ internal sealed class Erasing
         }
 
         List<Unerased> left = [];
-        var rows = await EraseRows(topic.Name, key, stop).ConfigureAwait(false);
+        var rows = await _delayed.Outboxes.EraseAsync(topic.Name, key, stop).ConfigureAwait(false);
         var waiting = await _delayed
             .CancelAllAsync(topic, write => write.Content.HeaderOf(Schedule.KeyHeader) == key, stop)
             .ConfigureAwait(false);
@@ -163,7 +152,7 @@ internal sealed class Erasing
         {
             await (_seats?.CatchUpAsync(place.Id) ?? Task.CompletedTask)
                 .WaitAsync(stop).ConfigureAwait(false);
-            var found = await Keys.FindAsync(place, key, selects, stop).ConfigureAwait(false);
+            var found = await _keys.FindAsync(place, key, selects, stop).ConfigureAwait(false);
             var kept = await _eraser.EraseAsync(place, found, values, stop).ConfigureAwait(false);
             if (kept.Count > 0 && waits)
             {
@@ -198,7 +187,7 @@ internal sealed class Erasing
 
         await _delayed.CancelAllAsync(topic, write => IsSame(write.Key, write.Content), stop)
             .ConfigureAwait(false);
-        var writes = await Keys
+        var writes = await _keys
             .ScanAsync(schedules.Id, each => IsSame(each.HeaderOf(LatestHeaders.Key), each), stop)
             .ConfigureAwait(false);
         var left = await _eraser.EraseAsync(schedules, writes, LatestWrites.Superseded, stop)
@@ -236,7 +225,7 @@ internal sealed class Erasing
         while (true)
         {
             var moved = _frame.Outputs.Watermarks.NextMove(letters.Id);
-            var stored = await Keys.FindAsync(letters, key, stop).ConfigureAwait(false);
+            var stored = await _keys.FindAsync(letters, key, stop).ConfigureAwait(false);
             kept.RemoveAll(each => !stored.Exists(letter => letter.Entry == each.Messages.Entry));
             if (late.IsCompleted || !kept.Exists(each => due.Contains(each.Messages.Entry)))
             {

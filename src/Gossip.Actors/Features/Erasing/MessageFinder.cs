@@ -17,6 +17,15 @@ internal sealed class MessageFinder(
     /// </summary>
     private static readonly TimeSpan OutboxWait = TimeSpan.FromSeconds(10);
 
+    public KeyLookup Keys => keys;
+
+    public static MessageFinder Build(NodeFrame frame, GroupParts groups, DelayedMessages delayed)
+    {
+        var keys = new KeyLookup(frame);
+        frame.StartJobAt(StartStage.Intake, keys.Job);
+        return new(frame, keys, new(frame, keys, groups), delayed);
+    }
+
     /// <param name="query">A partition key, a message id, or the id of a message or an entry.
     /// </param>
     /// <param name="selects">Whether to look in a topic.</param>

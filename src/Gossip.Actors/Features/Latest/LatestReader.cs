@@ -42,8 +42,8 @@ internal sealed class LatestReader
 
     public CoverRelease Release { get; }
 
-    /// <summary>Gets each entry that is read, in some cases more than once.</summary>
-    public Action<DeliveredEntry>? OnRead { get; set; }
+    /// <summary>Occurs with each entry that is read, in some cases more than once.</summary>
+    public event Action<DeliveredEntry>? EntryRead;
 
     public long Malformed { get; private set; }
 
@@ -138,7 +138,7 @@ internal sealed class LatestReader
                 .ConfigureAwait(false);
             foreach (var entry in page.TakeWhile(entry => entry.Position <= delivery.Position))
             {
-                OnRead?.Invoke(entry);
+                EntryRead?.Invoke(entry);
                 Apply(state, entry);
             }
 

@@ -35,7 +35,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         _reader = new(parts.Storage.Store, topic.Id, release, () => node.Now.Elapsed, share);
         Follower = new(parts, topic.Id, _reader, _closing.Token);
         Check = new(parts, topic, Follower, isUnchecked);
-        _reader.OnRead = Check.Note;
+        _reader.EntryRead += Check.Note;
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
         View = new(node, _reader, Follower, _closing.Token);
         _undated = new(parts, topic, _reader);

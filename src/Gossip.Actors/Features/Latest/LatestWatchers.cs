@@ -13,8 +13,8 @@ internal sealed class LatestWatchers
 
     public LatestWatchers(LatestTable table)
     {
-        table.Changed = NoteChanged;
-        table.Forgotten = key => _all.ForEach(watcher => watcher.NoteForgotten(key));
+        table.Changed += NoteChanged;
+        table.Forgotten += key => _all.ForEach(watcher => watcher.NoteForgotten(key));
     }
 
     public void Add(Watcher watcher) => _all.Add(watcher);

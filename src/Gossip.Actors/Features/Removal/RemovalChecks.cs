@@ -6,7 +6,8 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Decides whether a topic may be left or purged, and says why not.</summary>
 internal sealed class RemovalChecks(
     NodeContext node, StoreAccess storage, NodeFacts facts, DeliveryWatermarks watermarks,
-    GroupParts groups, OnDemandActors actors, PeerCopies copies)
+    GroupParts groups, OnDemandActors actors, PeerCopies copies,
+    IReadOnlyList<ITopicConsumer> consumers)
 {
     /// <summary>Null unless the store is shared. It is set while the node is built.</summary>
     public SharedPurges? Shared { get; set; }
@@ -126,8 +127,7 @@ internal sealed class RemovalChecks(
             .. groups.Directory.Workers
                 .Where(worker => worker.Id.Topic == topic.Id && !worker.BelongsToPattern)
                 .Select(worker => $"a worker of consumer group '{worker.Id.Name}'"),
-            .. facts.DeclaredRecurrences.Keys.Where(declared => declared.Topic == topic.Name)
-                .Select(declared => $"declaring the recurring message '{declared.Name}'"),
+            .. consumers.SelectMany(consumer => consumer.DescribeUses(topic.Name)),
         ];
         if (users.Length > 0)
         {

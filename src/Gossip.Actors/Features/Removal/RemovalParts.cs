@@ -11,7 +11,8 @@ internal sealed class RemovalParts
         var (node, storage, outputs) = (frame.Node, frame.Storage, frame.Outputs);
         OnDemand = new(actors);
         var checks = Checks = new(
-            node, storage, outputs.Facts, outputs.Watermarks, groups, OnDemand, copies);
+            node, storage, outputs.Facts, outputs.Watermarks, groups, OnDemand, copies,
+            frame.Roles.Of<ITopicConsumer>());
         Leaving = new(
             node, storage, outputs.Calls, outputs.Foreign, outputs.Holds, outputs.Watermarks,
             frame.Topics, frame.Router, frame.Machines, administration, groups, actors.Stored,

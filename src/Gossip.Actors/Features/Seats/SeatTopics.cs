@@ -70,7 +70,7 @@ internal sealed class SeatTopics(
             await administration.JoinFollowedAsync(topic, stop).ConfigureAwait(false);
             if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source)
             {
-                frame.Facts.OfferedSchedules.Writer.TryWrite(source);
+                frame.Effects.TryPerform(new Effect.JoinSchedules(source));
             }
         }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Threading.Channels;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Threading;
 
@@ -12,11 +13,18 @@ namespace Gossip.Actors.Runtime;
 internal sealed class NodeWithdrawals(
     NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics, NodeFacts facts,
     IWithdrawalHost host)
-    : ITopicConsumer
+    : ITopicConsumer, IEffectRecipient
 {
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<JoinedTopic, Tracked> _tracked = new();
+
+    /// <summary>
+    /// Pages of this node's withdrawn entries that peers have returned; at most a few megabytes.
+    /// Their holder sends them again if there is no room.
+    /// </summary>
+    private readonly Channel<Effect.RepublishReturned> _returned =
+        Channel.CreateBounded<Effect.RepublishReturned>(16);
 
     public IWithdrawalHost Host => host;
 
@@ -29,11 +37,20 @@ internal sealed class NodeWithdrawals(
         var withdrawals = new NodeWithdrawals(
             frame.Node, frame.Jobs, frame.Storage, frame.Topics, frame.Facts, host);
         frame.Roles.Add<ITopicConsumer>(withdrawals);
+        frame.Roles.Add<IEffectRecipient>(withdrawals);
         frame.Problems.AddSource(withdrawals.FindProblems);
 
         // The stage precedes all connections, so the forks in the store count as old.
         frame.Lifecycle.OnStart(StartStage.Services, withdrawals.Start);
         return withdrawals;
+    }
+
+    public void Take(Effect effect)
+    {
+        if (effect is Effect.RepublishReturned page)
+        {
+            _returned.Writer.TryWrite(page);
+        }
     }
 
     private void Start()
@@ -129,7 +146,7 @@ internal sealed class NodeWithdrawals(
         }
 
         var returned = new List<Effect.RepublishReturned>();
-        while (facts.ReturnedEntries.Reader.TryRead(out var page))
+        while (_returned.Reader.TryRead(out var page))
         {
             returned.Add(page);
         }

@@ -20,11 +20,11 @@ internal sealed class LatestTable
 
     private Dictionary<string, KeyedWrite> _winners = [];
 
-    /// <summary>Is called with a key whose value has changed, and whether it had one.</summary>
-    public Action<string, bool>? Changed { get; set; }
+    /// <summary>Occurs with a key whose value has changed, and whether it had one.</summary>
+    public event Action<string, bool>? Changed;
 
-    /// <summary>Is called with a key of which not even a deletion is left.</summary>
-    public Action<string>? Forgotten { get; set; }
+    /// <summary>Occurs with a key of which not even a deletion is left.</summary>
+    public event Action<string>? Forgotten;
 
     public IReadOnlyCollection<KeyedWrite> Winners => _winners.Values;
 

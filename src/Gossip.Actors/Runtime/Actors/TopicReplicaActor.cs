@@ -187,10 +187,6 @@ internal sealed class TopicReplicaActor(
                 }
 
                 break;
-            case Effect.RepublishReturned returned:
-                // Their holder sends them again if there is no room.
-                facts.ReturnedEntries.Writer.TryWrite(returned);
-                break;
             case Effect.ReportRestored(_, var name, var entries):
                 foreach (var entry in entries)
                 {

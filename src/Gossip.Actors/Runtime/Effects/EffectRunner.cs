@@ -31,6 +31,8 @@ internal sealed class EffectRunner
         Direct = new(node, topics, Reports.Exceed);
     }
 
+    public IReadOnlyList<IEffectRecipient> Features { get; init; } = [];
+
     public DirectRoutes Direct { get; }
 
     public SignalRouter Router { get; }
@@ -56,11 +58,12 @@ internal sealed class EffectRunner
             case Effect.Decline(var call, var code, var reason):
                 Calls.Fail(call, new GossipException(code, reason));
                 return true;
-            case Effect.JoinSchedules(var topic):
-                _facts.OfferedSchedules.Writer.TryWrite(topic);
-                return true;
-            case Effect.JoinMemberTopic offer:
-                _facts.OfferedTopics.Add(offer);
+            case Effect.JoinSchedules or Effect.JoinMemberTopic or Effect.RepublishReturned:
+                foreach (var feature in Features)
+                {
+                    feature.Take(effect);
+                }
+
                 return true;
             case Effect.Credit(var link, var bytes):
                 _connections.GiveBack(link, bytes);

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Threading.Channels;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
 
@@ -75,25 +73,6 @@ internal sealed class NodeFacts(IReadOnlyList<ISiblings>? siblings = null)
 
     /// <summary>What libraries have declared, also for topics that are not joined.</summary>
     public ConcurrentDictionary<TopicName, TopicLimits> DeclaredLimits { get; } = new();
-
-    /// <summary>The recurring messages that this node publishes.</summary>
-    public ConcurrentDictionary<(TopicName Topic, string Name), bool> DeclaredRecurrences { get; } =
-        new();
-
-    /// <summary>
-    /// The topics for which a member has delayed messages. Its reader waits for nothing else, and
-    /// it has room for all topics of a node.
-    /// </summary>
-    public Channel<TopicId> OfferedSchedules { get; } =
-        Channel.CreateBounded<TopicId>(WireLimits.TopicsMax);
-
-    public OfferedMemberTopics OfferedTopics { get; } = new();
-
-    /// <summary>
-    /// Pages of this node's withdrawn entries that peers have returned; at most a few megabytes.
-    /// </summary>
-    public Channel<Effect.RepublishReturned> ReturnedEntries { get; } =
-        Channel.CreateBounded<Effect.RepublishReturned>(16);
 
     /// <inheritdoc cref="StatusView.Stored.Held"/>
     public ImmutableArray<HeldEntries> Held { get; private set; } = [];

@@ -21,6 +21,9 @@ internal interface ITopicConsumer
     /// </summary>
     bool AwaitsCopies(TopicId topic) => false;
 
+    /// <summary>Names what keeps the node from leaving a topic.</summary>
+    IEnumerable<string> DescribeUses(TopicName topic) => [];
+
     /// <summary>Saves what it could not compute again once retention has deleted entries.</summary>
     Task SaveAsync(TopicId topic) => Task.CompletedTask;
 }

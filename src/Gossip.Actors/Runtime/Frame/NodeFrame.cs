@@ -33,7 +33,10 @@ internal sealed class NodeFrame
         Jobs = new(node, Problems, IsStopping) { Decorate = inputs.DecorateJob };
         Outputs = new(node, Roles.Of<ISiblings>());
         Connections = new(node, Facts) { Ages = new(node, Storage.Features.EntryAges) };
-        Effects = new(node, Storage.Store, Outputs, Topics, Connections);
+        Effects = new(node, Storage.Store, Outputs, Topics, Connections)
+        {
+            Features = Roles.Of<IEffectRecipient>(),
+        };
         Calls = new(Router, Outputs.Calls, Storage);
         Machines = new(Router);
         Rollbacks = new(node, Facts, Storage.Store);

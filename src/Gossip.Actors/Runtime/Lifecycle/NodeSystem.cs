@@ -82,8 +82,7 @@ internal sealed class NodeSystem
             return;
         }
 
-        // It is set afterwards, because the membership is built on the parts that report it.
-        frame.Effects.Reports.Vanished =
+        frame.Effects.Reports.Vanished +=
             member => _membership?.Tell(new ClusterMembership.Vanished(member));
         var (node, report) = (frame.Node, (Action<StatusView>)frame.Outputs.Show);
         frame.Lifecycle.OnStart(StartStage.Intake, () => _membership = System.ActorOf(

@@ -18,8 +18,8 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
 
     public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory);
 
-    /// <summary>Is told of each peer that is presumed to be gone for good.</summary>
-    public Action<Did>? Vanished { get; set; }
+    /// <summary>Occurs with each peer that is presumed to be gone for good.</summary>
+    public event Action<Did>? Vanished;
 
     /// <summary>Performs an effect that only reports; false when it does more.</summary>
     public bool TryReport(Effect effect)

@@ -14,6 +14,8 @@ internal sealed class NodeReadiness(
     /// <summary>A probe must be answered within two seconds, also by a busy process.</summary>
     private static readonly TimeSpan ServerWaitMax = TimeSpan.FromSeconds(1.5);
 
+    private ImmutableList<Func<string?>> _hostChecks = [];
+
     /// <summary>The reasons that are known without testing the store.</summary>
     public ImmutableArray<string> Known => ReasonsWith(storage.Store.Fault);
 
@@ -21,8 +23,10 @@ internal sealed class NodeReadiness(
     /// </summary>
     public IEnumerable<string> Faults => FaultsWith(storage.Store.Fault);
 
-    /// <summary>Returns why the application around the node is not ready, or null.</summary>
-    public Func<string?> FindHostReason { get; set; } = () => null;
+    /// <summary>Adds a check that returns why the node's application is not ready, or null.
+    /// </summary>
+    public void AddHostCheck(Func<string?> check) =>
+        ImmutableInterlocked.Update(ref _hostChecks, all => all.Add(check));
 
     /// <summary>Tests the store with a write, and returns all reasons.</summary>
     public async Task<ImmutableArray<string>> CheckAsync(CancellationToken stop)
@@ -72,7 +76,7 @@ internal sealed class NodeReadiness(
 
     private ImmutableArray<string> ReasonsWith(string? storeFault)
     {
-        string[] ofHost = FindHostReason() is { } reason ? [reason] : [];
+        string[] ofHost = [.. _hostChecks.Select(check => check()).OfType<string>().Distinct()];
         var ofTopics = conditions.ReportReadiness(isHostReady: ofHost is []);
         return [.. FaultsWith(storeFault), .. ofTopics, .. ofHost];
     }

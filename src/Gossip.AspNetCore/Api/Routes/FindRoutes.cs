@@ -57,7 +57,7 @@ internal sealed class FindRoutes(GossipNode node)
     private async Task<StoryShape> FindAsync(HttpContext context)
     {
         var query = Required(context, "q");
-        var story = await node.Erasing.Finder.FindAsync(
+        var story = await node.Finder.FindAsync(
             query, SelectTopics(context), RequestParameters.Limit(context, LimitDefault, LimitMax),
             context.RequestAborted);
         return new(
@@ -68,7 +68,7 @@ internal sealed class FindRoutes(GossipNode node)
 
     private async Task<SearchShape> SearchAsync(HttpContext context)
     {
-        var page = await node.Erasing.Finder.SearchAsync(
+        var page = await node.Finder.SearchAsync(
             Required(context, "text"), SelectTopics(context),
             RequestParameters.Parameter(context, "cursor"), context.RequestAborted);
         return new([.. page.Messages.Select(Shape)], page.Scanned, page.Total, page.Next);

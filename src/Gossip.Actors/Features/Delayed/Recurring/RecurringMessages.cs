@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -10,6 +11,7 @@ namespace Gossip.Actors.Delayed;
 /// node declares any more. Thread-safe.
 /// </summary>
 internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTopics schedules)
+    : ITopicConsumer
 {
     /// <summary>Long enough for a service that is switched off for some weeks.</summary>
     private const int UndeclaredDaysMax = 30;
@@ -23,6 +25,12 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
     private readonly GossipNode _node = parts.Node;
     private readonly long _startUptime = parts.Context.Clock.Judge().Uptime;
     private readonly ConcurrentQueue<RecurrenceRunner> _runners = new();
+    private readonly ConcurrentDictionary<(TopicName Topic, string Name), bool> _declared = new();
+
+    public IEnumerable<string> DescribeUses(TopicName topic) =>
+        from declared in _declared.Keys
+        where declared.Topic == topic
+        select $"declaring the recurring message '{declared.Name}'";
 
     public void Start()
     {
@@ -45,7 +53,7 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
         var topic = await _node.UseAsync(declared.Topic, stop).ConfigureAwait(false);
         var runner = new RecurrenceRunner(parts, declared, topic);
         await schedules.OpenAsync(_node.GetTopic(topic)).AbandonOn(stop).ConfigureAwait(false);
-        if (!parts.Facts.DeclaredRecurrences.TryAdd((topic, declared.Name), true))
+        if (!_declared.TryAdd((topic, declared.Name), true))
         {
             throw Recurrence.Refuse(
                 declared.Name, $"This node already has one with that name for topic '{topic}'.");
@@ -91,7 +99,7 @@ internal sealed partial class RecurringMessages(ScheduleParts parts, ScheduleTop
                 await RecurrenceRecord.ReadAsync(values, null, stop).ConfigureAwait(false);
             found.AddRange(records.Select(record => new RecurrenceStatus(
                 topic.Name, record,
-                parts.Facts.DeclaredRecurrences.ContainsKey((topic.Name, record.Name)),
+                _declared.ContainsKey((topic.Name, record.Name)),
                 now - record.Next > overdueAfter)));
         }
 

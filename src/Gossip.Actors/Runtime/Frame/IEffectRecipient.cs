@@ -1,0 +1,13 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The role of a feature that acts on what peers offer or return. Without one, the node ignores
+/// those messages.
+/// </summary>
+internal interface IEffectRecipient
+{
+    /// <summary>Ignores the effects of other features. It must not wait.</summary>
+    void Take(Effect effect);
+}
