@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
@@ -82,7 +83,7 @@ public sealed partial class GossipNode
             .ConfigureAwait(false))
         {
             var (name, position) = offset;
-            if (RemovalMarks.IsMark(name))
+            if (TopicMarks.IsHidden(name))
             {
                 continue;
             }

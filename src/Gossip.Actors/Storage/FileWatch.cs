@@ -18,8 +18,7 @@ internal sealed class FileWatch
     /// <summary>The result of the last check: the problem and what to do, or null.</summary>
     public string? Fault => _fault;
 
-    /// <summary>Called with the new value whenever <see cref="Fault"/> changes.</summary>
-    public Action<string?>? Changed { get; set; }
+    public IStoreObserver? Observer { get; set; }
 
     /// <summary>Watches a file as it is now. A file that does not exist is not watched.</summary>
     public void Add(string path, FileRole role = FileRole.Kept)
@@ -110,7 +109,7 @@ internal sealed class FileWatch
             if (fault != _fault)
             {
                 _fault = fault;
-                Changed?.Invoke(fault);
+                Observer?.NoteFileFault(fault);
             }
 
             return fault;

@@ -34,6 +34,10 @@ internal sealed record StoreFeatures
     /// <summary>Whether the entries end with the process.</summary>
     public bool IsInMemory { get; init; }
 
+    /// <summary>Whether the node only shows what other nodes have stored, and deletes nothing.
+    /// </summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>The store in which release 228347b may have left the states of actors.</summary>
     public SqliteStore? FormerActors { get; init; }
 

@@ -8,7 +8,11 @@ using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Upkeep;
 
-/// <summary>Keeps a shared message whose only readers are out of reach. Thread-safe.</summary>
+/// <summary>
+/// Finds the members of a shared subscription that its consumer group does not show: persistent
+/// sessions that are offline, and workers that have fallen silent. A message that only they could
+/// read is then kept instead of dropped. Thread-safe.
+/// </summary>
 internal sealed class AbsentMembers(
     ListenerContext context, SessionDirectory directory, ClientRegistry clients,
     AccessControl access, IrreversibleSteps steps, SilentWorkers silent) : IAbsentMembers

@@ -12,9 +12,6 @@ internal sealed class UnsentMessages(
     DeliveryWatermarks watermarks, MachineCalls calls,
     Func<TopicId, long, CancellationToken, Task<Backlog?>> measureAfter)
 {
-    /// <summary>A hidden subscription that has the position.</summary>
-    private const string Mark = "\tsent";
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>After a crash, the messages of this time count as unsent until the hub is back.
@@ -86,7 +83,8 @@ internal sealed class UnsentMessages(
         if (!_progress.TryGetValue(topic, out var progress))
         {
             // Without a mark, nothing is known of the messages of earlier runs.
-            var mark = await storage.Store.FindReaderAsync(topic, Mark, stop).ConfigureAwait(false);
+            var mark = await storage.Store.FindReaderAsync(topic, TopicMarks.Sent, stop)
+                .ConfigureAwait(false);
             _progress[topic] = progress = new() { Saved = mark?.Position };
             progress.Sent = mark?.Position ?? watermarks.InitialOf(topic);
         }
@@ -171,7 +169,8 @@ internal sealed class UnsentMessages(
             if (progress.Saved is null || (progress.Saved != progress.Sent
                 && node.Now.Elapsed - progress.SavedAt >= interval))
             {
-                await storage.Store.WriteReaderAsync(topic, new(Mark, progress.Sent), default)
+                await storage.Store
+                    .WriteReaderAsync(topic, new(TopicMarks.Sent, progress.Sent), default)
                     .ConfigureAwait(false);
                 (progress.Saved, progress.SavedAt) = (progress.Sent, node.Now.Elapsed);
             }

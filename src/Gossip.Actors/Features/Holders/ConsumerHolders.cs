@@ -35,7 +35,7 @@ internal sealed class ConsumerHolders(
     }
 
     private static bool IsSubscription(string name) =>
-        !RemovalMarks.IsMark(name) && !RetentionHolds.IsAnyHold(name);
+        !TopicMarks.IsHidden(name) && !RetentionHolds.IsAnyHold(name);
 
     private static Sighting At(Holder holder, long position, bool isPresent) =>
         new(new(holder) { After = position }, isPresent) { Progress = position };

@@ -18,11 +18,12 @@ internal sealed class OldRows(SqlSession session, OldTopic old, long topic)
     public const string ErasureColumns =
         $"{SqlRowMapper.LogColumns}, seq, id, erased_by, signature";
 
-    private const string EffectsPrefix = "effects/";
-
     /// <summary>The marks that describe entries, and have no position.</summary>
     private static readonly string[] SharedPrefixes =
-        ["entities/", "\tentities", "\twithdrawn/", "\tlatest/snapshot/"];
+    [
+        TopicMarks.EntityHold, TopicMarks.SearchedEntities, TopicMarks.Withdrawn,
+        TopicMarks.LatestSnapshot,
+    ];
 
     private long Seat => old.Seat.Id;
 
@@ -39,7 +40,7 @@ internal sealed class OldRows(SqlSession session, OldTopic old, long topic)
         var history = (string)session.Scalar(
             $"SELECT upper(encode(history, 'hex')) FROM {old.Prefix}topics "
             + $"WHERE number = {old.Number}")!;
-        foreach (var mark in rows.Where(IsShared).Append(new(TopicMarks.OriginPrefix + history, 0)))
+        foreach (var mark in rows.Where(IsShared).Append(new(TopicMarks.Origin + history, 0)))
         {
             session.Run(
                 "INSERT INTO topic_marks AS m(topic, name, position) VALUES(?1, ?2, ?3) "
@@ -84,23 +85,23 @@ internal sealed class OldRows(SqlSession session, OldTopic old, long topic)
         session.Run(
             $"DELETE FROM subscriptions WHERE topic = {topic} AND seat = {Seat} "
             + "AND NOT starts_with(name, ?1) AND NOT starts_with(name, ?2)",
-            "\treset/", EffectsPrefix);
+            TopicMarks.Reset, TopicMarks.Effects);
         var order = new OldOrder(session, old, topic);
         foreach (var row in ReadSubscriptions().Where(row => !IsShared(row)))
         {
-            if (IsOfLatestValues(row) || Begins(row, "\tpassed/"))
+            if (IsOfLatestValues(row) || Begins(row, TopicMarks.Passed))
             {
                 Write(row);
             }
-            else if (Begins(row, "\treplay/"))
+            else if (Begins(row, TopicMarks.Replay))
             {
                 Write(row with { Position = order.Convert(row.Position).Position });
             }
-            else if (!Begins(row, "\t") && !Begins(row, EffectsPrefix))
+            else if (!TopicMarks.IsHidden(row.Name) && !Begins(row, TopicMarks.Effects))
             {
                 CopySubscription(row, order);
             }
-            else if (Begins(row, EffectsPrefix) && isFinal)
+            else if (Begins(row, TopicMarks.Effects) && isFinal)
             {
                 Write(new(row.Name, order.ConvertForOwnEntries(row.Position)));
             }
@@ -150,14 +151,13 @@ internal sealed class OldRows(SqlSession session, OldTopic old, long topic)
         }
     }
 
-    private static bool Begins(ConsumerOffset row, string prefix) =>
-        row.Name.StartsWith(prefix, StringComparison.Ordinal);
+    private static bool Begins(ConsumerOffset row, string kind) => TopicMarks.Is(row.Name, kind);
 
     private static bool IsShared(ConsumerOffset row) =>
         Array.Exists(SharedPrefixes, prefix => Begins(row, prefix));
 
     private static bool IsOfLatestValues(ConsumerOffset row) =>
-        row.Name == LatestHolds.Name || (Begins(row, "\tlatest/") && !IsShared(row));
+        row.Name == LatestHolds.Name || (Begins(row, TopicMarks.Latest) && !IsShared(row));
 
     private void CopySubscription(ConsumerOffset row, OldOrder order)
     {

@@ -4,16 +4,10 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>
-/// Stores what a node remembers about a latest-value topic besides its hold. Like the
-/// <see cref="RemovalMarks"/>, these are hidden subscriptions, so every store and backup has them.
-/// </summary>
+/// <summary>The <see cref="TopicMarks"/> of a latest-value topic, besides its hold.</summary>
 internal sealed class LatestMarks(IEntryStore store, TopicId topic)
 {
-    private const string Prefix = "\tlatest/";
-    private const string OptionsPrefix = LatestHolds.OptionsPrefix;
-    private const string SnapshotPrefix = Prefix + "snapshot/";
-    private const string CheckPrefix = Prefix + "check/";
+    private readonly TopicMarks _marks = new(store, topic);
 
     /// <summary>After a crash during a change, both versions exist and the larger limits apply.
     /// </summary>
@@ -30,15 +24,15 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
     }
 
     public async Task<LatestOptions> ReadOptionsAsync() =>
-        ParseOptions(await ReadAsync(OptionsPrefix).ConfigureAwait(false));
+        ParseOptions(await ReadAsync(TopicMarks.LatestOptions).ConfigureAwait(false));
 
     public Task WriteOptionsAsync(LatestOptions options) => ReplaceAsync(
-        OptionsPrefix,
+        TopicMarks.LatestOptions,
         [$"{options.Keep?.Ticks}/{options.KeepBytes}/{options.KeepDeletions?.Ticks}"]);
 
     public async Task<SnapshotPlace[]> ReadSnapshotsAsync() =>
     [
-        .. from mark in await ReadAsync(SnapshotPrefix).ConfigureAwait(false)
+        .. from mark in await ReadAsync(TopicMarks.LatestSnapshot).ConfigureAwait(false)
            let fields = mark.Split('/')
            select new SnapshotPlace(
                LogId.Read(Convert.FromHexString(fields[0]))!,
@@ -47,16 +41,16 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
     ];
 
     public Task WriteSnapshotsAsync(IEnumerable<SnapshotPlace> places) =>
-        ReplaceAsync(SnapshotPrefix, [.. places.Select(TextOf)]);
+        ReplaceAsync(TopicMarks.LatestSnapshot, [.. places.Select(TextOf)]);
 
     /// <summary>Returns whether the <see cref="LatestCheck"/> is pending.</summary>
     public async Task<bool> ReadCheckAsync() =>
-        (await ReadAsync(CheckPrefix).ConfigureAwait(false)).Length > 0;
+        (await ReadAsync(TopicMarks.LatestCheck).ConfigureAwait(false)).Length > 0;
 
     public Task WriteCheckAsync(bool isPending) =>
-        ReplaceAsync(CheckPrefix, isPending ? ["pending"] : []);
+        ReplaceAsync(TopicMarks.LatestCheck, isPending ? ["pending"] : []);
 
-    public Task RemoveAllAsync() => ReplaceAsync(Prefix, []);
+    public Task RemoveAllAsync() => ReplaceAsync(TopicMarks.Latest, []);
 
     private static long? NumberIn(string text) =>
         text.Length == 0 ? null : long.Parse(text, CultureInfo.InvariantCulture);
@@ -68,26 +62,8 @@ internal sealed class LatestMarks(IEntryStore store, TopicId topic)
         return $"{Convert.ToHexStringLower(log)}/{place.First}/{place.Last}";
     }
 
-    private async Task<string[]> ReadAsync(string prefix) =>
-    [
-        .. from mark in await store.ReadersAsync(topic, default).ConfigureAwait(false)
-           where mark.Name.StartsWith(prefix, StringComparison.Ordinal)
-           select mark.Name[prefix.Length..],
-    ];
+    private Task<string[]> ReadAsync(string kind) => _marks.ReadAsync(kind, default);
 
-    /// <summary>Writes before it removes, so that a crash in between loses nothing.</summary>
-    private async Task ReplaceAsync(string prefix, string[] wanted)
-    {
-        var stored = await ReadAsync(prefix).ConfigureAwait(false);
-        foreach (var mark in wanted.Except(stored))
-        {
-            await store.WriteReaderAsync(topic, new(prefix + mark, 0), default)
-                .ConfigureAwait(false);
-        }
-
-        foreach (var mark in stored.Except(wanted))
-        {
-            await store.RemoveReaderAsync(topic, prefix + mark, default).ConfigureAwait(false);
-        }
-    }
+    private Task ReplaceAsync(string kind, string[] wanted) =>
+        _marks.ReplaceAsync(kind, wanted, default);
 }

@@ -15,9 +15,6 @@ internal sealed class DuplicateTopics(
     TopicAdministration administration, TopicLeaving leaving, LatestTopics latest,
     MessageForwarder forwarder, HubTopics hub)
 {
-    /// <summary>Marks a first topic that may get its name at the next start.</summary>
-    private const string ReadyMark = "\treturned";
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>The second topics that cannot give up their name while the node runs.</summary>
@@ -37,7 +34,7 @@ internal sealed class DuplicateTopics(
         foreach (var first in stored.Where(topic => TopicAliases.IsReturned(topic.Name)))
         {
             if (TopicAliases.FindPartner(first, stored) is { } second
-                && await storage.Store.FindReaderAsync(first.Id, ReadyMark, stop)
+                && await storage.Store.FindReaderAsync(first.Id, TopicMarks.Returned, stop)
                     .ConfigureAwait(false) is not null)
             {
                 await storage.Features.TopicRemoval!.RenameAsync(NamesAfter(first, second), stop)
@@ -151,7 +148,8 @@ internal sealed class DuplicateTopics(
             await CopyValuesAsync(second, first, stop).ConfigureAwait(false);
         }
 
-        await storage.DoAsync(store => store.WriteReaderAsync(first.Id, new(ReadyMark, 0), stop))
+        await storage
+            .DoAsync(store => store.WriteReaderAsync(first.Id, new(TopicMarks.Returned, 0), stop))
             .ConfigureAwait(false);
         if ((latest.Find(second.Id) is not null && !isValues)
             || !await TryRenameAsync().ConfigureAwait(false))

@@ -197,7 +197,7 @@ internal sealed class RemovalChecks(
             topic.Name, () => copies.CountAfterSyncAsync(topic.Id, slots, stop))
             .ConfigureAwait(false);
         foreach (var (name, position) in (await ReadersAsync(topic.Id, stop).ConfigureAwait(false))
-            .Where(reader => !IsHold(reader) && !RemovalMarks.IsMark(reader.Name)))
+            .Where(reader => !IsHold(reader) && !TopicMarks.IsHidden(reader.Name)))
         {
             if (await storage.AskAsync(store => store.CountAfterAsync(topic.Id, position, stop))
                 .ConfigureAwait(false) is > 0 and var unread)

@@ -9,8 +9,6 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class SharedPurges(StoreAccess storage, OtherSeats others)
 {
-    private const string SideEffectsPrefix = "effects/";
-
     /// <summary>Waits until the topic actors of other instances have saved up to a position.
     /// </summary>
     public required Func<TopicId, long, CancellationToken, Task> WaitForActors { get; init; }
@@ -51,7 +49,7 @@ internal sealed class SharedPurges(StoreAccess storage, OtherSeats others)
         var running = terms.Seats.Where(seat => seat.IsRunning).ToList();
         var subscriptions =
             from row in rows
-            where row.Seat != others.View!.Own.Id && !RemovalMarks.IsMark(row.Reader.Name)
+            where row.Seat != others.View!.Own.Id && !TopicMarks.IsHidden(row.Reader.Name)
                 && !RetentionHolds.IsAnyHold(row.Reader.Name)
             let application = others.View!.List.Find(row.Seat)?.Application
             group row by (Application: application, row.Reader.Name) into seats
@@ -82,7 +80,7 @@ internal sealed class SharedPurges(StoreAccess storage, OtherSeats others)
         {
             var own = rows.Where(row => row.Seat == others.View!.Own.Id
                 && seats.Key == (others.View.Own.Application, row.Reader.Name));
-            return seats.Key.Name.StartsWith(SideEffectsPrefix, StringComparison.Ordinal)
+            return TopicMarks.Is(seats.Key.Name, TopicMarks.Effects)
                 ? seats.Min(row => row.Reader.Position)
                 : seats.Where(row => running.Exists(seat => seat.Id == row.Seat))
                     .Min(row => (long?)row.Reader.Position)

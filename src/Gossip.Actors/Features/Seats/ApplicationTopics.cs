@@ -56,7 +56,7 @@ internal sealed class ApplicationTopics(
         await failure.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var others = await store
-            .AskAsync(s => SharedTopics.ReadOthers(s, store.Own, LatestHolds.OptionsPrefix), stop)
+            .AskAsync(s => SharedTopics.ReadOthers(s, store.Own, TopicMarks.LatestOptions), stop)
             .ConfigureAwait(false);
         await Joins.JoinAllAsync(() => others.Where(IsWanted), stop).ConfigureAwait(false);
         await failure.ConfigureAwait(false);

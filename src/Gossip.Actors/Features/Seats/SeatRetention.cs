@@ -44,7 +44,7 @@ internal sealed class SeatRetention(
         }
 
         var (node, facts, topics, outputs) = (frame.Node, frame.Facts, frame.Topics, frame.Outputs);
-        store.Clock.ReadNow = () => node.Now with { Elapsed = node.Clock.RealNow.Elapsed };
+        store.Clock.NodeClock = node.Clock;
         store.Clock.Grace = node.Options.Retention.ClockGrace;
         frame.Replayed.IsWantedByOthers = shared.NeedsHistory;
         var retention = new SeatRetention(

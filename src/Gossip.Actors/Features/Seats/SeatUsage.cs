@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -27,7 +28,7 @@ internal sealed class SeatUsage(
     /// </summary>
     public async Task<bool> HasSubscriptionAsync(TopicId topic, CancellationToken stop) =>
         (await seats.Store.ReadersAsync(topic, stop).ConfigureAwait(false)).Any(
-            reader => !RemovalMarks.IsMark(reader.Name) && !RetentionHolds.IsHold(reader.Name));
+            reader => !TopicMarks.IsHidden(reader.Name) && !RetentionHolds.IsHold(reader.Name));
 
     /// <summary>Returns the terms without holds; null if the topic's limits are unknown.</summary>
     /// <param name="topic">The topic.</param>

@@ -18,7 +18,6 @@ internal static class StorePoll
     public static void AddTo(NodeFrame frame, SharedStore store, Func<TopicId, Task>? mergeGroups)
     {
         string? merged = null;
-        store.FoundNews = Follow;
         frame.Lifecycle.OnStart(StartStage.CatchUp, () => frame.Jobs.Start(new(
             "store-poll", "The node cannot ask the database for new messages", PollAsync)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -10,9 +11,6 @@ namespace Gossip.Actors.Runtime;
 internal sealed class MessageForwarder(
     NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, IWithdrawalHost host)
 {
-    /// <summary>A hidden subscription that has the last position that was copied.</summary>
-    private const string Mark = "\tforwarded";
-
     private const int PageEntries = 256;
     private const int PageBytes = 1024 * 1024;
 
@@ -43,7 +41,8 @@ internal sealed class MessageForwarder(
         {
             var window = node.Options.Retention.MessageIdWindow;
             var copies = new WithdrawnEntries(store, target, host, window);
-            var mark = await store.FindReaderAsync(source.Id, Mark, stop).ConfigureAwait(false);
+            var mark = await store.FindReaderAsync(source.Id, TopicMarks.Forwarded, stop)
+                .ConfigureAwait(false);
             for (var after = mark?.Position ?? 0; after < watermarks.Of(source.Id);)
             {
                 var page = await store
@@ -60,7 +59,7 @@ internal sealed class MessageForwarder(
                 await copies.PublishAsync(found.SelectMany(entry => entry.Messages), stop)
                     .ConfigureAwait(false);
                 after = page[^1].Position;
-                await store.WriteReaderAsync(source.Id, new(Mark, after), stop)
+                await store.WriteReaderAsync(source.Id, new(TopicMarks.Forwarded, after), stop)
                     .ConfigureAwait(false);
             }
         });

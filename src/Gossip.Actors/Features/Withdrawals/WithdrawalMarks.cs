@@ -5,13 +5,11 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Remembers across restarts which withdrawn entries were published again or discarded. Like the
-/// <see cref="RemovalMarks"/>, each range of slots is a hidden subscription.
+/// Remembers across restarts which withdrawn entries were published again or discarded. Each
+/// range of slots is one of the <see cref="TopicMarks"/>.
 /// </summary>
 internal sealed class WithdrawalMarks(IEntryStore store, TopicId topic)
 {
-    private const string Prefix = "\twithdrawn/";
-
     private Dictionary<string, IntervalSet>? _settled;
 
     /// <exception cref="StoreException">The store cannot be read.</exception>
@@ -46,15 +44,15 @@ internal sealed class WithdrawalMarks(IEntryStore store, TopicId topic)
         }
 
         string NameOf(SeqRange range) =>
-            string.Create(CultureInfo.InvariantCulture, $"{Prefix}{key}/{range.First}");
+            FormattableString.Invariant($"{TopicMarks.Withdrawn}{key}/{range.First}");
     }
 
     private static Dictionary<string, IntervalSet> Parse(IEnumerable<ConsumerOffset> readers)
     {
         var marks =
             from reader in readers
-            where reader.Name.StartsWith(Prefix, StringComparison.Ordinal)
-            let parts = reader.Name[Prefix.Length..].Split('/')
+            where TopicMarks.Is(reader.Name, TopicMarks.Withdrawn)
+            let parts = reader.Name[TopicMarks.Withdrawn.Length..].Split('/')
             let first = long.Parse(parts[1], CultureInfo.InvariantCulture)
             group new SeqRange(first, reader.Position) by parts[0];
         return marks.ToDictionary(log => log.Key, log => IntervalSet.Of(log));

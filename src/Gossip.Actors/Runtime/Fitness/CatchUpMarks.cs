@@ -7,13 +7,9 @@ namespace Gossip.Actors.Runtime;
 /// Remembers across restarts that a topic's first catch-up has not ended. A topic without a mark
 /// has caught up, which is also true of the stores of earlier releases.
 /// </summary>
-/// <remarks>
-/// Like the <see cref="RemovalMarks"/>, a mark is a hidden subscription. So every store and backup
-/// keeps it, and it is deleted with its topic.
-/// </remarks>
 internal sealed class CatchUpMarks(IEntryStore store)
 {
-    private const string Name = "\tcatching-up";
+    private const string Name = TopicMarks.CatchingUp;
 
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public async Task<CatchUpMark> ReadAsync(TopicId topic, CancellationToken stop) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using ActorHandledRange = Gossip.Actors.Wire.Proto.ActorHandledRange;
@@ -55,36 +54,26 @@ internal sealed class HandledSlots(MessageFrontier messages, long until)
             return None;
         }
 
-        var marks = await ListAsync(store, topic, subscription, stop).ConfigureAwait(false);
+        var marks = await new TopicMarks(store, topic).ListAsync(PrefixOf(subscription), stop)
+            .ConfigureAwait(false);
         return new(
-            MessageFrontier.Of(marks.Where(mark => mark.Name != name).Select(RangeOf)),
+            MessageFrontier.Of(marks.Where(mark => mark.Name != name).Select(TopicMarks.RangeOf)),
             until.Position);
     }
 
     /// <summary>A subscription that starts over, or is moved, must get all that follows.</summary>
     /// <exception cref="StoreException">The store cannot be used.</exception>
-    public static async Task ForgetAsync(
-        IEntryStore store, TopicId topic, string subscription, CancellationToken stop)
-    {
-        foreach (var mark in StoreFeatures.Of(store).Database is SharedStore
-            ? await ListAsync(store, topic, subscription, stop).ConfigureAwait(false)
-            : [])
-        {
-            await store.RemoveReaderAsync(topic, mark.Name, stop).ConfigureAwait(false);
-        }
-    }
+    public static Task ForgetAsync(
+        IEntryStore store, TopicId topic, string subscription, CancellationToken stop) =>
+        StoreFeatures.Of(store).Database is SharedStore
+            ? new TopicMarks(store, topic).ReplaceAsync(PrefixOf(subscription), [], stop)
+            : Task.CompletedTask;
 
     /// <summary>Returns the form for a subscription.</summary>
     public IEnumerable<ConsumerOffset> ListMarks(string subscription) => messages.IsEmpty ? [] :
     [
         new(PrefixOf(subscription) + UntilMark, until),
-        .. from range in messages.Ranges
-           let place = FormattableString.Invariant(
-               $"{range.Log.High}/{range.Log.Low}/{range.From.Seq}")
-           select new ConsumerOffset(PrefixOf(subscription) + place, range.To.Seq)
-           {
-               Payloads = range.To.Index,
-           },
+        .. messages.Ranges.Select(range => TopicMarks.Of(TopicMarks.Handled, subscription, range)),
     ];
 
     /// <summary>Whether the reader has handled a whole entry.</summary>
@@ -104,24 +93,8 @@ internal sealed class HandledSlots(MessageFrontier messages, long until)
         return count;
     }
 
-    private static string PrefixOf(string subscription) => $"\thandled/{subscription}\t";
-
-    private static MessageRange RangeOf(ConsumerOffset mark)
-    {
-        var numbers = Array.ConvertAll(
-            mark.Name.Split('\t')[^1].Split('/'),
-            text => ulong.Parse(text, CultureInfo.InvariantCulture));
-        return new(
-            new(numbers[0], (uint)numbers[1]), new((long)numbers[2], 0),
-            new(mark.Position, mark.Payloads));
-    }
-
-    private static async Task<List<ConsumerOffset>> ListAsync(
-        IEntryStore store, TopicId topic, string subscription, CancellationToken stop) =>
-    [
-        .. (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
-            .Where(mark => mark.Name.StartsWith(PrefixOf(subscription), StringComparison.Ordinal)),
-    ];
+    private static string PrefixOf(string subscription) =>
+        TopicMarks.PrefixOf(TopicMarks.Handled, subscription);
 
     private bool Has(DeliveredEntry entry, int index) => entry.Position <= until
         && messages.Contains(LogKey.Of(entry.Entry.Dot.Log), new(entry.Entry.Dot.Seq, index));

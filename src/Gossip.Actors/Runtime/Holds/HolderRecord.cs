@@ -1,10 +1,11 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// What a node remembers of one holder in one topic. The hours of its absence are stored in a mark
-/// like those of <see cref="RemovalMarks"/>. They count only while a node is running, so neither a
+/// What a node remembers of one holder in one topic. The hours of its absence are stored in one of
+/// the <see cref="TopicMarks"/>. They count only while a node is running, so neither a
 /// downtime of the node nor a jump of its clock ends a hold.
 /// </summary>
 internal sealed class HolderRecord
@@ -16,11 +17,9 @@ internal sealed class HolderRecord
     /// </summary>
     private const int StepMax = 24;
 
-    private const string Prefix = "\tholder/";
-
     private static readonly string[] OfConsumers = Array.ConvertAll(
         [HolderKind.Group, HolderKind.Subscription, HolderKind.Actor, HolderKind.Application],
-        (HolderKind kind) => $"{Prefix}{kind}/");
+        (HolderKind kind) => $"{TopicMarks.Holder}{kind}/");
 
     private int? _stored;
     private TimeSpan _since;
@@ -33,14 +32,14 @@ internal sealed class HolderRecord
     public TimeSpan? UnwantedSince { get; set; }
 
     public static string MarkOf(Holder holder) =>
-        $"{Prefix}{holder.Kind}/{holder.Application}\t{holder.Name}";
+        $"{TopicMarks.Holder}{holder.Kind}/{holder.Application}\t{holder.Name}";
 
     /// <summary>
     /// Whether a mark is removed with its holder. The instances of a shared database all know the
     /// same consumers, but not the same peers.
     /// </summary>
     public static bool IsOfConsumer(string mark) =>
-        Array.Exists(OfConsumers, prefix => mark.StartsWith(prefix, StringComparison.Ordinal));
+        Array.Exists(OfConsumers, prefix => TopicMarks.Is(mark, prefix));
 
     /// <summary>
     /// Returns the hours to store. Only a number that has not changed for an hour grows, so the

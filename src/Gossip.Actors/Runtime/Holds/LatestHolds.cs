@@ -11,10 +11,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class LatestHolds
 {
-    public const string Name = "latest/values";
-
-    /// <summary>Begins the name of the hidden mark that is written before the hold.</summary>
-    public const string OptionsPrefix = "\tlatest/options/";
+    public const string Name = TopicMarks.LatestHold;
 
     private readonly ConcurrentDictionary<TopicId, (VectorClock Cover, CompactionTerms? Terms)>
         _released = new();
@@ -23,8 +20,8 @@ internal sealed class LatestHolds
     public static async Task<bool> ExistsAsync(
         TopicId topic, IEntryStore store, CancellationToken stop) =>
         await store.FindReaderAsync(topic, Name, stop).ConfigureAwait(false) is not null
-        && (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
-            .Any(mark => mark.Name.StartsWith(OptionsPrefix, StringComparison.Ordinal));
+        && await new TopicMarks(store, topic).ListAsync(TopicMarks.LatestOptions, stop)
+            .ConfigureAwait(false) is not [];
 
     /// <summary>Lets retention delete the covered entries, as soon as the terms allow.</summary>
     public void Release(TopicId topic, VectorClock cover, CompactionTerms terms) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -7,12 +6,10 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Remembers which withdrawn messages each named subscription had acknowledged, so that it does not
 /// get their copies. Its position cannot show that later, because it also moves past the empty
-/// places. Like the <see cref="RemovalMarks"/>, each range of messages is a hidden subscription.
+/// places. Each range of messages is one of the <see cref="TopicMarks"/>.
 /// </summary>
 internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
 {
-    private const string Prefix = "\tpassed/";
-
     /// <summary>Returns the delivered messages that a commit is about to withdraw.</summary>
     public static MessageFrontier FindWithdrawn(TopicCommit commit, StatusView.Delivery? delivery)
     {
@@ -36,7 +33,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
     {
         var readers = await storage.AskAsync(store => store.ReadersAsync(topic, stop))
             .ConfigureAwait(false);
-        foreach (var reader in readers.Where(reader => !RemovalMarks.IsMark(reader.Name)))
+        foreach (var reader in readers.Where(reader => !TopicMarks.IsHidden(reader.Name)))
         {
             var offset = new MessageOffset(reader.Position, reader.Payloads);
             var passed = await frontiers.BeforeAsync(offset, stop).ConfigureAwait(false);
@@ -55,7 +52,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<MessageFrontier> ReadAsync(string subscription, CancellationToken stop) =>
         MessageFrontier.Of(
-            (await ListAsync(subscription, stop).ConfigureAwait(false)).Select(RangeOf));
+            (await ListAsync(subscription, stop).ConfigureAwait(false)).Select(TopicMarks.RangeOf));
 
     /// <summary>A subscription that starts over, or goes back, must get the copies.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -68,26 +65,8 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
         }
     }
 
-    /// <summary>The name of a subscription has no control characters, so a tab can end it.
-    /// </summary>
-    private static string PrefixOf(string subscription) => $"{Prefix}{subscription}\t";
-
-    private static ConsumerOffset MarkOf(string subscription, MessageRange range)
-    {
-        var place = string.Create(
-            CultureInfo.InvariantCulture, $"{range.Log.High}/{range.Log.Low}/{range.From.Seq}");
-        return new(PrefixOf(subscription) + place, range.To.Seq) { Payloads = range.To.Index };
-    }
-
-    private static MessageRange RangeOf(ConsumerOffset mark)
-    {
-        var numbers = Array.ConvertAll(
-            mark.Name.Split('\t')[^1].Split('/'),
-            text => ulong.Parse(text, CultureInfo.InvariantCulture));
-        return new(
-            new(numbers[0], (uint)numbers[1]), new((long)numbers[2], 0),
-            new(mark.Position, mark.Payloads));
-    }
+    private static ConsumerOffset MarkOf(string subscription, MessageRange range) =>
+        TopicMarks.Of(TopicMarks.Passed, subscription, range);
 
     /// <summary>The other seats learn of a closure only when the positions are gone.</summary>
     private async Task RecordForOthersAsync(
@@ -98,7 +77,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
             .WithAsync((session, _) => SeatSubscriptions.ReadOthers(session, topic), stop)
             .ConfigureAwait(false);
         List<(long Topic, long Seat, ConsumerOffset Mark)> marks = [];
-        foreach (var alike in readers.Where(reader => !RemovalMarks.IsMark(reader.Place.Name))
+        foreach (var alike in readers.Where(reader => !TopicMarks.IsHidden(reader.Place.Name))
             .GroupBy(reader => new MessageOffset(reader.Place.Position, reader.Place.Payloads)))
         {
             var passed = await frontiers.BeforeAsync(alike.Key, stop).ConfigureAwait(false);
@@ -118,11 +97,9 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
         storage.AskAsync(async store =>
         {
             var history = await store.HistoryAsync(topic, stop).ConfigureAwait(false);
-            var readers = history.TakenBack == 0
+            var prefix = TopicMarks.PrefixOf(TopicMarks.Passed, subscription);
+            return history.TakenBack == 0
                 ? []
-                : await store.ReadersAsync(topic, stop).ConfigureAwait(false);
-            var prefix = PrefixOf(subscription);
-            return readers.Where(reader => reader.Name.StartsWith(prefix, StringComparison.Ordinal))
-                .ToList();
+                : await new TopicMarks(store, topic).ListAsync(prefix, stop).ConfigureAwait(false);
         });
 }

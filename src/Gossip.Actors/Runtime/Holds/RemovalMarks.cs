@@ -7,29 +7,20 @@ namespace Gossip.Actors.Runtime;
 /// Remembers for which entity classes a node may lack events. Entries that it removed while a class
 /// had no hold contained no events of that class, so the class can still start later.
 /// </summary>
-/// <remarks>
-/// The marks are stored as subscriptions, so that backups contain them. Their names begin with a
-/// control character, which no user can choose, and they are not shown.
-/// </remarks>
 internal static class RemovalMarks
 {
-    /// <summary>The older entries of the topic were searched for events.</summary>
-    public const string Searched = "\tentities";
-
     /// <summary>Entries are missing that may have had events of any class.</summary>
-    public const string AnyClass = "\t" + RetentionHolds.AnyClass;
-
-    public static bool IsMark(string name) => name.StartsWith('\t');
+    public const string AnyClass = TopicMarks.RemovedEvents + "*";
 
     /// <summary>The mark for entries that were removed although this hold existed.</summary>
-    public static string Of(string hold) => $"\t{hold}";
+    public static string Of(string hold) =>
+        TopicMarks.RemovedEvents + hold[RetentionHolds.Prefix.Length..];
 
     /// <summary>Whether events of some named class may have been removed.</summary>
     public static async Task<bool> NamesClassAsync(
         TopicId topic, IEntryStore store, CancellationToken stop) =>
-        (await store.ReadersAsync(topic, stop).ConfigureAwait(false)).Any(mark =>
-            mark.Name != AnyClass
-            && mark.Name.StartsWith(Of(RetentionHolds.Prefix), StringComparison.Ordinal));
+        (await new TopicMarks(store, topic).ListAsync(TopicMarks.RemovedEvents, stop)
+            .ConfigureAwait(false)).Exists(mark => mark.Name != AnyClass);
 
     /// <summary>Whether no entry that this node lacks had an event of a class.</summary>
     public static async Task<bool> LacksNoEventsAsync(
@@ -37,7 +28,7 @@ internal static class RemovalMarks
     {
         var names = (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
             .Select(reader => reader.Name).ToHashSet();
-        return names.Contains(Searched) && !names.Contains(AnyClass)
-            && !names.Contains(Of(RetentionHolds.Prefix + type));
+        return names.Contains(TopicMarks.SearchedEntities) && !names.Contains(AnyClass)
+            && !names.Contains(TopicMarks.RemovedEvents + type);
     }
 }

@@ -9,13 +9,12 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Keeps the entries after a position from retention, for a limited time and size, so that a topic
-/// actor can be replayed from there. A hold is stored like the marks of
-/// <see cref="RemovalMarks"/>, so it also applies before the actor is attached.
+/// actor can be replayed from there. A hold is stored among the
+/// <see cref="TopicMarks"/>, so it also applies before the actor is attached.
 /// </summary>
 /// <param name="time">Tells when a hold has ended.</param>
 internal sealed partial class ReplayHolds(TimeProvider time)
 {
-    private const string Prefix = "\treplay/";
     private const int PageEntries = 1024;
     private const int PageBytes = 1024 * 1024;
 
@@ -35,14 +34,13 @@ internal sealed partial class ReplayHolds(TimeProvider time)
         TopicId topic, string actor, IEnumerable<(long After, long Until)> holds, long bytesMax,
         bool releasesOthers, IEntryStore store)
     {
-        var own = $"{Prefix}{actor}/";
+        var own = $"{TopicMarks.Replay}{actor}/";
         var wanted = holds
             .Select(hold => new ConsumerOffset(
                 FormattableString.Invariant($"{own}{hold.Until}/{bytesMax}"), hold.After))
             .ToArray();
-        var stored = (await store.ReadersAsync(topic, default).ConfigureAwait(false))
-            .Where(mark => mark.Name.StartsWith(own, StringComparison.Ordinal))
-            .ToArray();
+        var stored = await new TopicMarks(store, topic).ListAsync(own, default)
+            .ConfigureAwait(false);
         foreach (var mark in releasesOthers ? stored.Except(wanted) : [])
         {
             await RemoveAsync(topic, mark, store, default).ConfigureAwait(false);
@@ -81,7 +79,7 @@ internal sealed partial class ReplayHolds(TimeProvider time)
         List<(long, IReadOnlyDictionary<LogId, long>)> holds = [];
         foreach (var mark in await store.ReadersAsync(topic, stop).ConfigureAwait(false))
         {
-            if (mark.Name.StartsWith(Prefix, StringComparison.Ordinal)
+            if (TopicMarks.Is(mark.Name, TopicMarks.Replay)
                 && await HeldByAsync(topic, mark, store, stop).ConfigureAwait(false) is { } first)
             {
                 holds.Add((NumberIn(mark.Name.Split('/')[2]), first));

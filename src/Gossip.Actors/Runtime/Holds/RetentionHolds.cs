@@ -12,7 +12,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class RetentionHolds(NodeFacts? facts = null)
 {
-    public const string Prefix = "entities/";
+    public const string Prefix = TopicMarks.EntityHold;
 
     /// <summary>The hold of classes beyond the limit. Only an operator can remove it.</summary>
     public const string AnyClass = Prefix + "*";
@@ -66,7 +66,7 @@ internal sealed class RetentionHolds(NodeFacts? facts = null)
             await MarkAsync(topic, RemovalMarks.Of(name), store, stop).ConfigureAwait(false);
         }
 
-        if (!RemovalMarks.IsMark(name))
+        if (!TopicMarks.IsHidden(name))
         {
             await store.RemoveReaderAsync(topic, name, stop).ConfigureAwait(false);
             _known.TryRemove((topic, name), out _);
@@ -165,8 +165,9 @@ internal sealed class RetentionHolds(NodeFacts? facts = null)
     {
         var (topic, segments) = measured;
         var logs = segments.Select(segment => segment.Log).Where(IsOwned).Distinct().ToArray();
-        if (logs.Length == 0 || await store.FindReaderAsync(topic, RemovalMarks.Searched, stop)
-            .ConfigureAwait(false) is not null)
+        if (logs.Length == 0
+            || await store.FindReaderAsync(topic, TopicMarks.SearchedEntities, stop)
+                .ConfigureAwait(false) is not null)
         {
             return;
         }
@@ -191,7 +192,7 @@ internal sealed class RetentionHolds(NodeFacts? facts = null)
             }
         }
 
-        await MarkAsync(topic, RemovalMarks.Searched, store, stop).ConfigureAwait(false);
+        await MarkAsync(topic, TopicMarks.SearchedEntities, store, stop).ConfigureAwait(false);
     }
 
     private async Task HoldAsync(

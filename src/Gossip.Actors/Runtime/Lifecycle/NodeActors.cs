@@ -53,7 +53,7 @@ internal sealed class NodeActors
         await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
         await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
         await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
-        if (StoreFeatures.Of(_parts.Store).Database is not ViewerStore)
+        if (!StoreFeatures.Of(_parts.Store).IsReadOnly)
         {
             await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
         }

@@ -132,7 +132,7 @@ internal sealed class NodeResources : IAsyncDisposable
                     ? null
                     : new(directory.Path, PassphraseOf(options, parts), time),
                 store,
-                parts.Store is null or ViewerStore,
+                parts.Store is null || StoreFeatures.Of(store).IsReadOnly,
                 transport,
                 options.Listen is { } address
                     ? await ListenAsync(transport, address, directory?.Path, isOwn, time, stop)
@@ -163,16 +163,17 @@ internal sealed class NodeResources : IAsyncDisposable
     public bool HasNewKey { get; private init; }
 
     /// <summary>Logs problems of the data directory, now and while the node runs.</summary>
-    public void Report(ILogger logger, TimeProvider time)
+    public void Report(ILogger logger, IStoreObserver observer, TimeProvider time)
     {
-        Files.Changed = logger.FilesChanged;
+        var features = StoreFeatures.Of(Store);
+        Files.Observer = observer;
+        features.Database?.Observer = observer;
         if (_directory is not null)
         {
             _fileChecks = time.CreateTimer(
                 _ => Files.CheckAll(), null, FileCheckInterval, FileCheckInterval);
         }
 
-        var features = StoreFeatures.Of(Store);
         if (features.DescribeMissing() is [_, ..] missing)
         {
             logger.StoreLacksFeatures(Store.GetType().Name, string.Join(", ", missing));

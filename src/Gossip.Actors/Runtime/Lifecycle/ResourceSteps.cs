@@ -41,7 +41,8 @@ internal sealed class ResourceSteps(NodeFrame frame, GossipSetup setup, DamagedE
     {
         var options = setup.Options;
         (setup.Parts.StartLogger as DeferredLogger)?.Attach(Logger);
-        setup.Resources.Report(Logger, frame.Node.Time);
+        setup.Resources.Report(
+            Logger, new StoreObserver(Logger, damaged, frame.Router), frame.Node.Time);
         AccessLog.Report(Logger, options);
         StartRefusals.FindFlawedNames(options).ToList().ForEach(Logger.MistakeExcused);
         FleetSetupLog.ReportOptions(Logger, options);
@@ -57,8 +58,6 @@ internal sealed class ResourceSteps(NodeFrame frame, GossipSetup setup, DamagedE
 
     private void WatchResources()
     {
-        // It is set afterwards, because the store is opened before the node is built.
-        frame.Storage.Features.Database?.Damaged = damaged.Add;
         frame.Storage.Features.Reopen?.Invoke();
         if (setup.Resources.Listener is LateListener late)
         {

@@ -18,7 +18,7 @@ internal static class StartRefusals
         GossipOptions options, GossipDependencies parts, TimeProvider time, CancellationToken stop)
     {
         // A viewer has the network that instances have run with.
-        var mistakes = parts.Store is ViewerStore
+        var mistakes = parts.Store is { } store && StoreFeatures.Of(store).IsReadOnly
             ? []
             : LikelyMistakes.In(options, NetworkFileSystem.FormatOf).ToList();
         if (options.HasSeat && mistakes.Count > 0)

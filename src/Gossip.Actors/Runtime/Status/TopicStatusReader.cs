@@ -34,7 +34,7 @@ internal sealed class TopicStatusReader(
         var statistics = await _figures.StatisticsAsync(id, delivery, stop).ConfigureAwait(false);
         var rows = topic?.Table ?? DigestTable.Empty;
         var fitness = conditions.LastReportOf(id);
-        var limits = storage.Features.Database is ViewerStore
+        var limits = storage.Features.IsReadOnly
             ? new()
             {
                 KeepReason = TopicLimitStatus.UnknownReason,

@@ -23,7 +23,7 @@ internal sealed class PostgresSharedSession(PostgresDatabase database, SharedSea
 
     public SharedSeat Seat => seat;
 
-    public Action? Reconnected { private get; set; }
+    public SharedRun? ServerRun { private get; set; }
 
     public string ReadRunMark() => (string)Scalar(SharedSchema.RunMark)!;
 
@@ -106,9 +106,9 @@ internal sealed class PostgresSharedSession(PostgresDatabase database, SharedSea
 
     protected override void OnOpened()
     {
-        if (Reconnected is { } check)
+        if (ServerRun is { } run)
         {
-            Interpose(check);
+            Interpose(run.Enter);
         }
     }
 }

@@ -59,7 +59,7 @@ internal static class SharedSchema
             is_only boolean PRIMARY KEY DEFAULT true, mark text NOT NULL, gap bigint NOT NULL);
         INSERT INTO run(mark, gap) VALUES(({RunMark}), 0);
         {SqlKeyIndex.InPostgres}
-        {TopicMarks.Definition}
+        {SharedMarks.Definition}
         {SeatActors.Definition}
         CREATE TABLE retention_terms(
             topic bigint NOT NULL, seat integer NOT NULL, terms bytea NOT NULL,

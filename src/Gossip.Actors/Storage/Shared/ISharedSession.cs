@@ -17,10 +17,10 @@ internal interface ISharedSession
     bool IsConnected { get; }
 
     /// <summary>
-    /// Runs on each later connection, before any other statement, and may use the session. What it
-    /// throws ends that connection.
+    /// Each later connection enters it before any other statement. What that throws ends the
+    /// connection.
     /// </summary>
-    Action? Reconnected { set; }
+    SharedRun? ServerRun { set; }
 
     /// <summary>Returns a text that changes with every restart, failover and restore.</summary>
     string ReadRunMark();

@@ -22,8 +22,6 @@ internal sealed record InheritedEffects(string Name, long Position)
 /// </summary>
 internal static class SeatEffects
 {
-    public const string Prefix = "effects/";
-
     /// <summary>The key in <c>meta</c> of the last taking whose instance began side effects.
     /// </summary>
     private const string TakingKey = "effects_taking";
@@ -126,8 +124,8 @@ internal static class SeatEffects
     public static bool ArePending(SqlSession session, Seat seat) => session
         .Rows(
             "SELECT topic, name, position FROM subscriptions "
-            + $"WHERE (seat = ?1 AND name LIKE '{Prefix}%') OR name LIKE ?2",
-            seat.Id, $"{Prefix}%/{Abbreviate(seat.Did)}/%")
+            + $"WHERE (seat = ?1 AND name LIKE '{TopicMarks.Effects}%') OR name LIKE ?2",
+            seat.Id, $"{TopicMarks.Effects}%/{Abbreviate(seat.Did)}/%")
         .Select(row => (Topic: row.GetInt64(0), Name: row.GetText(1), Position: row.GetInt64(2)))
         .ToList()
         .Exists(row => row.Name.AsSpan().Count('/') > 1

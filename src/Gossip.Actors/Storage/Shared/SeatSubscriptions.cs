@@ -14,13 +14,7 @@ namespace Gossip.Actors.Storage;
 internal static class SeatSubscriptions
 {
     private const long NoSeat = -1;
-    private const string ResetPrefix = "\treset/";
-    private const string HandledPrefix = "\thandled/";
-
     private const string Select = "SELECT name, position, payloads, topic, seat FROM subscriptions";
-
-    /// <summary>Marks whose names continue with that of their subscription and a tab.</summary>
-    private static readonly string[] MarkPrefixes = [ResetPrefix, "\tpassed/", HandledPrefix];
 
     /// <summary>Returns the writes that bring some topics of the own seat up to date.</summary>
     public static List<Action> Plan(SqlSession session, long own, IEnumerable<long> topics)
@@ -67,7 +61,7 @@ internal static class SeatSubscriptions
             .Rows(
                 $"{Select} WHERE topic = {SqlQueries.TopicNumber} AND seat <> ?2",
                 topic.Hash.ToArray(), ((ISharedSession)session).Seat.Id)
-            .Select(row => (row.GetInt64(3), row.GetInt64(4), TopicMarks.Of(row))),
+            .Select(row => (row.GetInt64(3), row.GetInt64(4), SharedMarks.Of(row))),
     ];
 
     /// <summary>
@@ -123,7 +117,7 @@ internal static class SeatSubscriptions
         SqlSession session, TopicId id, string name, bool isRemoval)
     {
         var own = ((ISharedSession)session).Seat.Id;
-        if (name.StartsWith('\t')
+        if (TopicMarks.IsHidden(name)
             || session.Scalar($"SELECT {SqlQueries.TopicNumber}", id.Hash.ToArray())
                 is not long topic)
         {
@@ -134,7 +128,7 @@ internal static class SeatSubscriptions
             .SelectMany(found => found).OrderBy(copy => copy.Seat).ToList();
         var others = copies.Where(copy => copy.Seat != own && copy.Place is not null)
             .Select(copy => copy.Seat).ToList();
-        var mark = $"{ResetPrefix}{name}";
+        var mark = $"{TopicMarks.Reset}{name}";
         if (others.Count == 0)
         {
             return isRemoval
@@ -185,8 +179,8 @@ internal static class SeatSubscriptions
         SqlSession session, string query, params object?[] values) =>
     [
         .. from row in session.Rows(query, values).Select(
-               row => (Topic: row.GetInt64(3), Seat: row.GetInt64(4), Value: TopicMarks.Of(row)))
-           let name = FindSubscription(row.Value.Name)
+               row => (Topic: row.GetInt64(3), Seat: row.GetInt64(4), Value: SharedMarks.Of(row)))
+           let name = TopicMarks.FindSubscription(row.Value.Name)
            where name is not null
            group row.Value by (row.Topic, Name: name, row.Seat) into rows
            group Copy.Of(rows.Key.Seat, rows.Key.Name, [.. rows])
@@ -195,19 +189,7 @@ internal static class SeatSubscriptions
 
     /// <summary>The hold of a topic actor's replay is copied by itself, and ends by its time.
     /// </summary>
-    private static bool IsHold(string name) =>
-        name.StartsWith("\treplay/", StringComparison.Ordinal);
-
-    /// <summary>Returns the subscription with which a row is copied; null if it never is.</summary>
-    private static string? FindSubscription(string row)
-    {
-        return Array.Find(MarkPrefixes, Begins) is { } prefix ? row[prefix.Length..].Split('\t')[0]
-            : Begins("\tlatest/") ? "latest/values"
-            : IsHold(row) || !(Begins("\t") || Begins(SeatEffects.Prefix)) ? row
-            : null;
-
-        bool Begins(string start) => row.StartsWith(start, StringComparison.Ordinal);
-    }
+    private static bool IsHold(string name) => TopicMarks.Is(name, TopicMarks.Replay);
 
     /// <summary>What one seat has of a subscription.</summary>
     private sealed record Copy(
@@ -219,7 +201,7 @@ internal static class SeatSubscriptions
         /// Imported copies can wait before the same entry, although one has handled more after it.
         /// </summary>
         public long HandledAhead => Marks
-            .Where(mark => mark.Name.StartsWith(HandledPrefix, StringComparison.Ordinal)
+            .Where(mark => TopicMarks.Is(mark.Name, TopicMarks.Handled)
                 && !mark.Name.EndsWith("\tuntil", StringComparison.Ordinal))
             .Sum(mark => mark.Position);
 
@@ -229,7 +211,7 @@ internal static class SeatSubscriptions
         public static Copy Of(long seat, string name, List<ConsumerOffset> rows)
         {
             var place = rows.Find(row => row.Name == name);
-            var reset = rows.Find(row => row.Name == ResetPrefix + name);
+            var reset = rows.Find(row => row.Name == TopicMarks.Reset + name);
             return new(seat, place, reset, rows.FindAll(row => row != place && row != reset));
         }
     }

@@ -16,12 +16,15 @@ internal sealed class SharedRun(SqlSession session, TimeProvider time)
     /// </summary>
     public bool HasLostEntries => _hasLostEntries;
 
+    /// <summary>How far this instance has followed its topics; null while the store is opened.
+    /// </summary>
+    public FollowedTopics? Followed { private get; set; }
+
     /// <summary>Returns the end of the last gap, or 0 if there was none.</summary>
     public static long ReadGap(SqlSession session) => (long)session.Scalar("SELECT gap FROM run")!;
 
-    /// <param name="followed">How far this instance has followed its topics.</param>
     /// <exception cref="StoreException">The instance has lost its seat.</exception>
-    public void Enter(IEnumerable<TopicVersion> followed)
+    public void Enter()
     {
         var shared = (ISharedSession)session;
         var mark = shared.ReadRunMark();
@@ -35,6 +38,7 @@ internal sealed class SharedRun(SqlSession session, TimeProvider time)
             session.Transact(() => Begin(shared, mark));
         }
 
+        var followed = Followed?.All ?? [];
         _hasLostEntries |= IsAnyLost(followed.ToDictionary(t => t.Number, t => t.Position));
         Mark = !_hasLostEntries ? mark : throw new StoreException(
             StoreFault.Io,

@@ -24,23 +24,15 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
         : base(database, writing, new(), movedReason)
     {
         (_writing, _run, Description) = ((ISharedSession)writing, run, description);
-        _writing.Reconnected = () => run.Enter(Followed.All);
-        Reads.IsJoined = topic => Volatile.Read(ref _runningLeaves) == 0 && Followed.Has(topic);
+        run.Followed = Followed;
     }
 
     public override string Description { get; }
 
     public SharedSeat Own => _writing.Seat;
 
-    /// <summary>Whether it belongs to a viewer, whose writes the server refuses.</summary>
-    public virtual bool IsReadOnly => false;
-
     /// <inheritdoc cref="FollowedTopics.LastDecision"/>
     public string? LastDecision => Followed.LastDecision;
-
-    /// <summary>Is told of a topic in which a caller has found an entry that is not followed yet.
-    /// </summary>
-    public Action<TopicId>? FoundNews { get; set; }
 
     /// <summary>How often a topic had to be loaded again.</summary>
     public long Reloads => Interlocked.Read(ref _reloads);
@@ -58,8 +50,8 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
         ISqlDatabase database, SqlSession writing, string description, TimeProvider time)
     {
         var run = new SharedRun(writing, time);
-        ((ISharedSession)writing).Reconnected = () => run.Enter([]);
-        run.Enter([]);
+        ((ISharedSession)writing).ServerRun = run;
+        run.Enter();
         SharedTopics.Enter(writing, ((ISharedSession)writing).Seat);
         var moved = writing.GetMeta(MarkKey) is not { } mark || mark == run.Mark
             ? null
@@ -167,33 +159,36 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
     public Task ConfirmOtherSeatsAsync(CancellationToken stop) => Writer.WriteAsync(
         (session, _) => session.Transact(() => { }), stop);
 
-    /// <summary>Reads the seat's own subscriptions together with the <see cref="TopicMarks"/>.
+    /// <summary>Reads the seat's own subscriptions together with the <see cref="SharedMarks"/>.
     /// </summary>
     public override Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) => Reads.ReadBesideTailAsync(
-        session => SqlConsumers.Read(session, topic).AddRange(TopicMarks.Read(session, topic))
+        session => SqlConsumers.Read(session, topic).AddRange(SharedMarks.Read(session, topic))
             .Sort((one, other) => string.CompareOrdinal(one.Name, other.Name)),
         stop);
 
     public override Task<ConsumerOffset?> FindReaderAsync(
         TopicId topic, string name, CancellationToken stop) => TopicMarks.IsShared(name)
-        ? Reads.ReadBesideTailAsync(session => TopicMarks.Find(session, topic, name), stop)
+        ? Reads.ReadBesideTailAsync(session => SharedMarks.Find(session, topic, name), stop)
         : base.FindReaderAsync(topic, name, stop);
 
     public override Task WriteReaderAsync(
         TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
         TopicMarks.IsShared(reader.Name)
             ? Writer.WriteAsync(
-                (session, all) => TopicMarks.Write(session, all.Get(topic, topic).Number, reader),
+                (session, all) => SharedMarks.Write(session, all.Get(topic, topic).Number, reader),
                 stop)
             : base.WriteReaderAsync(topic, reader, stop);
 
     public override Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
         Writer.WriteAsync(
             TopicMarks.IsShared(name)
-                ? (session, _) => TopicMarks.Remove(session, topic, name)
+                ? (session, _) => SharedMarks.Remove(session, topic, name)
                 : (session, _) => SeatSubscriptions.Remove(session, topic, name),
             stop);
+
+    internal override bool MustHave(TopicId topic) =>
+        Volatile.Read(ref _runningLeaves) == 0 && Followed.Has(topic);
 
     private protected override long BoundOf(TopicId topic) => Followed.PositionOf(topic);
 
@@ -204,7 +199,7 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
             return position;
         }
 
-        FoundNews?.Invoke(topic);
+        Observer?.NoteNews(topic);
         return 0;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 
@@ -25,9 +26,9 @@ internal sealed class StoreClock(SqlSession session, TimeProvider time)
         - ((ISharedSession)session).ReadTime();
     private long _jumps;
 
-    /// <summary>Reads the node's clock. The node sets it before the first check.</summary>
-    public Func<ClockReading> ReadNow { get; set; } = () => new(
-        time.GetElapsedTime(0), time.GetUtcNow().ToUnixTimeMilliseconds());
+    /// <summary>The node sets it before the first check, because the store is opened earlier.
+    /// </summary>
+    public NodeClock? NodeClock { private get; set; }
 
     /// <inheritdoc cref="GossipRetentionOptions.ClockGrace"/>
     public TimeSpan Grace { get; set; } = new GossipRetentionOptions().ClockGrace;
@@ -110,6 +111,10 @@ internal sealed class StoreClock(SqlSession session, TimeProvider time)
         });
         return TimeSpan.FromMilliseconds(leap.By);
     }
+
+    private ClockReading ReadNow() => NodeClock is { } clock
+        ? clock.Now with { Elapsed = clock.RealNow.Elapsed }
+        : new(time.GetElapsedTime(0), time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>Returns false if another node has recorded a reading since this one has looked.
     /// </summary>

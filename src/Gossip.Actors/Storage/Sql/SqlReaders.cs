@@ -9,15 +9,12 @@ namespace Gossip.Actors.Storage;
 /// A few read-only connections beside the writer, which see committed data. Each read is one
 /// statement or transaction, so it sees one state.
 /// </summary>
-internal sealed class SqlReaders(
-    ISqlDatabase database, SqlWriter writer, Action<StoreException> onDamaged) : IAsyncDisposable
+internal sealed class SqlReaders(ISqlDatabase database, SqlWriter writer, SqlStore store)
+    : IAsyncDisposable
 {
     private readonly SemaphoreSlim _room = new(database.ReadersMax);
     private readonly ConcurrentBag<SqlSession> _idle = [];
     private volatile bool _isClosed;
-
-    /// <summary>Whether a shared database must have a topic, unless it has lost commits.</summary>
-    public Predicate<TopicId> IsJoined { private get; set; } = _ => false;
 
     /// <summary>Waits for the reads that run, then closes the connections.</summary>
     public async ValueTask DisposeAsync()
@@ -111,7 +108,7 @@ internal sealed class SqlReaders(
         {
             return read(session);
         }
-        catch (InvariantException e) when (e.UnknownTopic is TopicId topic && IsJoined(topic))
+        catch (InvariantException e) when (e.UnknownTopic is TopicId topic && store.MustHave(topic))
         {
             // Readers are not fenced, so they can notice lost commits before the writer does.
             throw new StoreException(
@@ -124,7 +121,7 @@ internal sealed class SqlReaders(
             var explained = SqlDamage.Explain(session, damage);
             if (explained is StoreException { Entry: not null } found)
             {
-                onDamaged(found);
+                store.Observer?.NoteDamage(found);
             }
 
             throw explained;

@@ -30,7 +30,7 @@ public abstract class SqlStore
         ISqlDatabase database, SqlSession writing, FileWatch watch, string? movedReason)
     {
         (Writer, Watch, MovedReason) = (new(database, writing, watch), watch, movedReason);
-        _reads = new(database, Writer, damage => Damaged?.Invoke(damage));
+        _reads = new(database, Writer, this);
         Removal = new(this, _reads, _cache);
         _features = StoreFeatures.OfBuiltIn(this) with
         {
@@ -75,14 +75,16 @@ public abstract class SqlStore
     /// <summary>The files without which the store refuses writes; a node adds its own.</summary>
     internal FileWatch Watch { get; }
 
-    /// <summary>Called whenever a read meets a damaged entry, whoever reads.</summary>
-    internal Action<StoreException>? Damaged { get; set; }
+    internal IStoreObserver? Observer { get; set; }
 
     private protected SqlReaders Reads => _reads;
 
     private protected DeliveredCache Cache => _cache;
 
     private SqlTopicRemoval Removal { get; }
+
+    /// <summary>Whether a shared database must have a topic, unless it has lost commits.</summary>
+    internal virtual bool MustHave(TopicId topic) => false;
 
     public Task TryWriteAsync(CancellationToken stop) => Writer.TryWriteAsync(stop);
 

@@ -15,7 +15,7 @@ internal sealed class ViewerSession(ViewedDatabase database, Did viewer)
 
     /// <summary>The instances revise all topics after a failover, and the viewer follows that.
     /// </summary>
-    public Action? Reconnected { get; set; }
+    public SharedRun? ServerRun { get; set; }
 
     public long ReadTime() => (long)Scalar($"SELECT {AppendFunction.Now}")!;
 

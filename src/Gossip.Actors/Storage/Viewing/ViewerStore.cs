@@ -19,12 +19,15 @@ internal sealed class ViewerStore
         : base(database, session, new(session, time), database.Name, movedReason: null)
     {
         (Database, _time) = (database, time);
-        _features = StoreFeatures.OfBuiltIn(this) with { Database = this, Groups = null };
+        _features = StoreFeatures.OfBuiltIn(this) with
+        {
+            Database = this,
+            Groups = null,
+            IsReadOnly = true,
+        };
     }
 
     public ViewedDatabase Database { get; }
-
-    public override bool IsReadOnly => true;
 
     /// <summary>A fault means that messages cannot be stored. The jobs report failed reads.
     /// </summary>

@@ -22,7 +22,7 @@ internal sealed class OneStoreWriter(
 
     public bool HasLostCommits { get; private set; }
 
-    public Action? Reconnected { private get; set; }
+    public SharedRun? ServerRun { private get; set; }
 
     public Action<TopicAppend, AppendResult?>? Appended { get; init; }
 
@@ -108,7 +108,7 @@ internal sealed class OneStoreWriter(
             };
         }
 
-        Reconnected?.Invoke();
+        ServerRun?.Enter();
     }
 
     protected override void OnSending()

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Entities.Runtime;
 
@@ -19,7 +20,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
     private const int UnsavedMax = 1024;
 
     private readonly EntityRules<TCommand, TEvent, TState> _rules = new(entity);
-    private readonly string _name = $"effects/{host.Type}";
+    private readonly string _name = TopicMarks.Effects + host.Type;
 
     /// <summary>Keeps the calls for a vacant seat from running beside the node's own.</summary>
     private readonly SemaphoreSlim _turn = new(1);

@@ -25,7 +25,7 @@ internal sealed class VacantEffects(
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly string _name = SeatEffects.Prefix + host.Type;
+    private readonly string _name = TopicMarks.Effects + host.Type;
 
     /// <summary>The vacant seats that had nothing left at the last search.</summary>
     private HashSet<(long, SeatClaim)> _settled = [];
@@ -47,7 +47,7 @@ internal sealed class VacantEffects(
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public static Task BeginAsync(EntityHost host, SharedStore store, CancellationToken stop)
     {
-        var (log, name) = (host.Log, SeatEffects.Prefix + host.Type);
+        var (log, name) = (host.Log, TopicMarks.Effects + host.Type);
         var (own, followed) = (log.Seats!.Own, log.Newest);
         return log.ReadStoreAsync((_, id) => store.Writer.WriteAsync(
             (session, topics) =>
@@ -122,11 +122,9 @@ internal sealed class VacantEffects(
     private async Task<HashSet<string?>> ReadOriginsAsync(CancellationToken stop) =>
     [
         host.Origin,
-        .. from mark in await host.Log
-               .AskStoreAsync(() => host.Log.Store.ReadersAsync(host.Log.Id, stop))
-               .ConfigureAwait(false)
-           where mark.Name.StartsWith(TopicMarks.OriginPrefix, StringComparison.Ordinal)
-           select mark.Name[TopicMarks.OriginPrefix.Length..],
+        .. await host.Log.AskStoreAsync(() =>
+                new TopicMarks(host.Log.Store, host.Log.Id).ReadAsync(TopicMarks.Origin, stop))
+            .ConfigureAwait(false),
     ];
 
     private Task<T> UseAsync<T>(Func<SqlSession, long, T> use, CancellationToken stop) =>

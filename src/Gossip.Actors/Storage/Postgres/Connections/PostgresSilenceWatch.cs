@@ -69,11 +69,11 @@ internal sealed class PostgresSilenceWatch : IDisposable
     /// <summary>Returns whether it has abandoned connections.</summary>
     private bool LeaveIfSilent(List<SlowCall> slow)
     {
-        var working = FindWorking();
+        var answer = AskServer();
         var silent = slow.FindAll(call => call.Connection.CallBegan == call.Began
-            && (working is null
-                ? Since(call.Began) >= UnexplainedMax
-                : !working.Contains(call.Connection.Token!.Value)));
+            && (answer.IsKnown
+                ? !answer.Working.Contains(call.Connection.Token!.Value)
+                : Since(call.Began) >= UnexplainedMax));
         if (silent.Count == 0)
         {
             return false;
@@ -81,16 +81,15 @@ internal sealed class PostgresSilenceWatch : IDisposable
 
         var began = silent.Max(call => call.Began);
         var reason = $"its server has not answered for {(int)Since(began).TotalSeconds} seconds";
-        _connections.Leave(reason, began, working ?? []);
+        _connections.Leave(reason, began, answer.Working);
         return true;
     }
 
-    /// <summary>Returns the tokens of the sessions that work, or null if that is unknown.</summary>
-    private long[]? FindWorking()
+    private Answer AskServer()
     {
         if (_connections.List().Length >= PostgresConnections.CountMax)
         {
-            return HasAnyAnswered() ? null : [];
+            return HasAnyAnswered() ? Answer.Unknown : Answer.Silent;
         }
 
         using var untraced = UntracedScope.Enter();
@@ -102,7 +101,7 @@ internal sealed class PostgresSilenceWatch : IDisposable
         catch (Exception e) when (e is NpgsqlException or StoreException)
         {
             // A server that refuses a login, or answers other connections, is not silent.
-            return e is PostgresException || HasAnyAnswered() ? null : [];
+            return e is PostgresException || HasAnyAnswered() ? Answer.Unknown : Answer.Silent;
         }
 
         try
@@ -110,12 +109,12 @@ internal sealed class PostgresSilenceWatch : IDisposable
             // Only the login role can see what its sessions wait for.
             using var command = new NpgsqlCommand($"SET ROLE NONE; {ListWorking}", connection);
             command.CommandTimeout = QuestionSeconds;
-            return command.ExecuteScalar() as long[] ?? [];
+            return new(IsKnown: true, command.ExecuteScalar() as long[] ?? []);
         }
         catch (Exception)
         {
             // A full pooler accepts a connection, and then lets its statements wait.
-            return null;
+            return Answer.Unknown;
         }
         finally
         {
@@ -127,4 +126,12 @@ internal sealed class PostgresSilenceWatch : IDisposable
         _connections.List().Any(connection => Since(connection.Answered) < Patience);
 
     private sealed record SlowCall(PostgresConnection Connection, long Began);
+
+    /// <param name="IsKnown">False if the server lives, but has not taken the question.</param>
+    /// <param name="Working">The tokens of the sessions that work on a call.</param>
+    private sealed record Answer(bool IsKnown, long[] Working)
+    {
+        public static readonly Answer Unknown = new(IsKnown: false, []);
+        public static readonly Answer Silent = new(IsKnown: true, []);
+    }
 }

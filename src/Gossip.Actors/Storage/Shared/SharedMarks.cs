@@ -3,11 +3,8 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 
-/// <summary>
-/// The hidden subscriptions that describe the stored entries of a topic. Any instance may have
-/// stored or deleted those entries, so all seats of a shared store have the same marks.
-/// </summary>
-internal static class TopicMarks
+/// <summary>The table of the <see cref="TopicMarks"/> that all seats share.</summary>
+internal static class SharedMarks
 {
     public const string Definition = """
         CREATE TABLE topic_marks(
@@ -15,22 +12,9 @@ internal static class TopicMarks
             payloads integer NOT NULL DEFAULT 0, PRIMARY KEY(topic, name));
         """;
 
-    /// <summary>Begins the mark for the history of a store from which entries were imported.
-    /// </summary>
-    public const string OriginPrefix = "\torigin/";
-
     private const string OfTopic = $"FROM topic_marks WHERE topic = {SqlQueries.TopicNumber}";
 
     private const string Query = $"SELECT name, position, payloads {OfTopic}";
-
-    private static readonly string[] Prefixes =
-    [
-        "entities/", "\tentities", "\twithdrawn/", "\tforwarded", "\tsent", "\tlatest/snapshot/",
-        "\tholder/", OriginPrefix,
-    ];
-
-    public static bool IsShared(string name) =>
-        Array.Exists(Prefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
     public static List<ConsumerOffset> Read(SqlSession session, TopicId topic) =>
         [.. session.Rows(Query, topic.Hash.ToArray()).Select(Of)];
