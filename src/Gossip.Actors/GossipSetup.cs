@@ -67,9 +67,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 Network = options.Network,
                 Time = clock.Source,
                 IsHub = options.Preset == GossipPreset.Hub,
-                Seat = resources.Lease?.Own.Claim,
             },
-            Membership.Of(options, resources.Lease),
+            Membership.Of(options, SeatHandshake.Of(resources.Lease)),
             options,
             clock)
         {
@@ -216,12 +215,14 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
     /// settings and has not started a transport yet. A list that the application wrote itself is
     /// not changed.
     /// </summary>
-    internal void Attach(ExtendedActorSystem system)
+    internal PeerConnections Attach(ExtendedActorSystem system)
     {
         if (Interlocked.Exchange(ref _isAttached, 1) != 0)
         {
-            return;
+            return Connections;
         }
+
+        Connections.AddTo(system);
 
         // Otherwise a system that fails to start would keep the directory and the port.
         system.RegisterOnTermination(() => _ = DisposeAsync().AsTask());
@@ -244,6 +245,8 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             var plan = Options.Times.StopPlanIn(Parts.FindHostTime(system));
             AkkaShutdown.LengthenPhase(plan.Longest, system.Settings);
         }
+
+        return Connections;
     }
 
     /// <summary>Claims the setup for a node; a system hosts one in its lifetime.</summary>

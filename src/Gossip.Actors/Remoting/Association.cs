@@ -76,11 +76,8 @@ internal sealed class Association : AssociationHandle
     /// <inheritdoc cref="Greeting.KnownMembers"/>
     public IReadOnlyList<KeyValuePair<Did, long>>? KnownMembers { get; init; }
 
-    /// <inheritdoc cref="Greeting.Seat"/>
-    public SeatClaim? Seat { get; init; }
-
-    /// <inheritdoc cref="Greeting.ServiceSeat"/>
-    public ServiceSeat? ServiceSeat { get; init; }
+    /// <inheritdoc cref="Greeting.Place"/>
+    public DatabasePlace Place { get; init; } = DatabasePlace.None;
 
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }
@@ -275,7 +272,7 @@ internal sealed class Association : AssociationHandle
         {
             if (e is TransportException { IsFrameTooLarge: true })
             {
-                _connections.Exceeded(LimitKind.FrameBytes, $"{Peer.Tail} was disconnected");
+                _connections.Owner?.Exceed(LimitKind.FrameBytes, $"{Peer.Tail} was disconnected");
             }
 
             return e.Message;
@@ -375,7 +372,7 @@ internal sealed class Association : AssociationHandle
     }
 
     private void OnSlowed(LimitKind limit) =>
-        _connections.Exceeded(limit, $"{Peer.Tail} is being throttled");
+        _connections.Owner?.Exceed(limit, $"{Peer.Tail} is being throttled");
 
     /// <exception cref="TransportException">Akka.Remote would drop the message.</exception>
     private void RefuseUnread(RemotePdu pdu)

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Remoting;
 
 /// <summary>
 /// Provider of Akka.Remote for an application without remoting of its own: there it has only the
-/// transport of gossip (see <see cref="GossipSetup.Attach"/>), and opens no other port.
+/// transport of gossip, and opens no other port.
 /// </summary>
 /// <param name="systemName">As Akka passes them.</param>
 /// <param name="settings">Of the system.</param>

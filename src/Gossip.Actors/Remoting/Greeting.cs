@@ -36,11 +36,8 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// </summary>
     public IReadOnlyList<KeyValuePair<Did, long>>? KnownMembers { get; init; }
 
-    /// <summary>The seat that this node's database has confirmed for the peer.</summary>
-    public SeatClaim? Seat { get; init; }
-
-    /// <summary>Null unless the peer is a member with a seat in another database.</summary>
-    public ServiceSeat? ServiceSeat { get; init; }
+    /// <summary>The peer's place in a shared database. Only a member has a service.</summary>
+    public required DatabasePlace Place { get; init; }
 
     /// <summary>Exchanges greetings.</summary>
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
@@ -59,16 +56,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
                 $"{connection.RemoteAddress} refused the connection: {Show(greeting.Refusal)}");
         }
 
-        var address = AddressIn(greeting, connection);
         var peer = new Membership.Party(connection.Peer, greeting.Nonce.ToByteArray());
-        var place = isAccepted && RemoteAddress.ListenAddressOf(address) is { } listen
-            ? listen
-            : connection.RemoteAddress;
-        var rules = members.ForDatabase(greeting.Database.Span);
-        var seats = new SeatHandshake(connection, rules, greeting, isAccepted);
-        return await ProveAsync(
-            connection, self, rules, seats, (own, peer), (address, place), isAccepted, stop)
-            .ConfigureAwait(false);
+        var terms = new ProofTerms(
+            self, members.ForDatabase(greeting.Database.Span), own, peer, isAccepted);
+        return await ProveAsync(connection, greeting, terms, stop).ConfigureAwait(false);
     }
 
     /// <summary>Tells the peer why its connection is ended now.</summary>
@@ -84,99 +75,54 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
     /// <summary>Exchanges the proofs, and carries out the <see cref="Admission"/>.</summary>
     private static async Task<Greeting> ProveAsync(
-        IConnection connection, LocalGreeting self, Membership members, SeatHandshake seats,
-        (Membership.Party Own, Membership.Party Peer) parties,
-        (AkkaAddress Remote, string Shown) address, bool isAccepted, CancellationToken stop)
+        IConnection connection, Wire.Proto.Greeting greeting, ProofTerms terms,
+        CancellationToken stop)
     {
-        var (own, peer) = parties;
+        var (self, members, _, _, isAccepted) = terms;
+        var address = AddressIn(greeting, connection);
 
         // Until the peer has this node's proof, it keeps its socket open, which tells its user.
         var origin = members.Rules.TrustsLoopback ? OriginOf(connection) : PeerOrigin.Remote;
-        var proof = new Wire.Proto.MembershipProof
-        {
-            Proof = ByteString.CopyFrom(members.Prove(own, peer)),
-            Network = ByteString.CopyFromUtf8(self.Network),
-            TimeMs = (ulong)(self.Now() ?? 0),
-            ListsMembers = self.KnownMembers is not null,
-            ExplainsRefusal = self.Evidence is not null,
-            IsHub = self.IsHub,
-            SeatNumber = (ulong)(self.Seat?.Number ?? 0),
-            SeatInstance = self.Seat?.Instance ?? 0,
-            Application = seats.OwnApplication,
-        };
-        if (!seats.Answers)
+        var proof = terms.CreateProof();
+        var answers = isAccepted && members.ReadsProofFirst(greeting.Database.Span);
+        if (!answers)
         {
             await connection.SendAsync([proof.ToByteArray()], stop).ConfigureAwait(false);
         }
 
         var received = await ReceiveAsync(connection, Wire.Proto.MembershipProof.Parser, stop)
             .ConfigureAwait(false);
-        var evidence = received.ExplainsRefusal ? self.Evidence : null;
-        var seat = await seats.ConfirmAsync(received, stop).ConfigureAwait(false);
-        var network = received.Network.ToStringUtf8();
-        var (standing, cause) = Admission.Decide(members.Rules, new(peer.Did)
+        var place = members.Database is not { } database ? DatabasePlace.None : await database
+            .CheckAsync(connection.Peer, greeting, received, members.IsForOtherDatabase, stop)
+            .ConfigureAwait(false);
+        var admission = terms.Decide(
+            received, place, origin, isInvited: self.Guests?.Invites(connection.Peer) == true);
+        var cause = admission.Cause;
+        if (answers && terms.AnswerTo(cause, proof) is { } answer)
         {
-            IsSelf = peer.Did == own.Did,
-
-            // A refusal has no proof, and only says whether its sender lacks a secret.
-            Secret = !received.Refused ? members.Verify(peer, own, received.Proof.Span)
-                : received.LacksSecret ? SecretProof.None
-                : SecretProof.Wrong,
-            Origin = origin,
-            HasSeat = seat is not null,
-            IsInvited = members.IsInvited?.Invoke(peer.Did) == true,
-            UsesOtherDatabase = members.IsForOtherDatabase,
-            IsOfOtherNetwork = network is not "" && self.Network is not ""
-                && network != self.Network,
-            ExpectsGuests = received.ExplainsRefusal,
-            IsHub = received.IsHub,
-            HasRefused = received.Refused,
-        });
-        var isRefused = standing == PeerStanding.Refused;
-        var isMember = standing == PeerStanding.Member;
-        var problem = cause is { } kind ? ProblemOf(kind) : null;
-        if (received.Refused)
-        {
-            await ExchangeEvidenceAsync(isRefusedHere: false).ConfigureAwait(false);
-            throw new TransportException($"{connection.RemoteAddress} {problem?.Advice}")
-            {
-                Problem = problem,
-            };
-        }
-
-        if (seats.Answers)
-        {
-            var answer = isRefused
-                ? new()
-                {
-                    Refused = true,
-                    ExplainsRefusal = proof.ExplainsRefusal,
-                    LacksSecret = members is { IsForOtherDatabase: true, HasSecret: false },
-                }
-                : proof;
             await connection.SendAsync([answer.ToByteArray()], stop).ConfigureAwait(false);
-            if (isRefused)
-            {
-                await ExchangeEvidenceAsync(isRefusedHere: true).ConfigureAwait(false);
-            }
         }
 
-        if (isRefused)
+        var isRefusedHere = answers && cause == RefusalCause.NotMember;
+        if ((isRefusedHere || cause == RefusalCause.ByPeer)
+            && received.ExplainsRefusal && self.Evidence is { } evidence)
         {
-            throw new TransportException(
-                $"{connection.RemoteAddress} is not a cluster member."
-                + (problem is null ? "" : $" It {problem.Advice}"))
-            {
-                IsStranger = true,
-                Problem = problem,
-            };
+            await RefusalExchange.RunAsync(connection, evidence, isRefusedHere, stop)
+                .ConfigureAwait(false);
         }
 
-        return new(address.Remote, isMember)
+        var listen = isAccepted ? RemoteAddress.ListenAddressOf(address) : null;
+        var problem = terms.ProblemOf(admission, received, listen ?? connection.RemoteAddress);
+        if (admission.Standing == PeerStanding.Refused)
         {
-            Seat = seat,
+            throw ProofTerms.Explain(cause, problem, place, connection.RemoteAddress);
+        }
+
+        var isMember = admission.Standing == PeerStanding.Member;
+        return new(address, isMember)
+        {
+            Place = isMember ? place : place with { Service = null },
             ExpectsGuests = received.ExplainsRefusal,
-            ServiceSeat = isMember && seat is null ? seats.FindServiceSeat(received) : null,
             KnownMembers = self.KnownMembers is { } known && received.ListsMembers
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
                     .ConfigureAwait(false)
@@ -185,20 +131,6 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             ClockOffset = received.TimeMs is > 0 and <= ProtocolLimits.TimeMax
                 ? (long)received.TimeMs - self.Now()
                 : null,
-        };
-
-        Task ExchangeEvidenceAsync(bool isRefusedHere) => evidence is null
-            ? Task.CompletedTask
-            : RefusalExchange.RunAsync(connection, evidence, isRefusedHere, stop);
-
-        PeerProblem ProblemOf(PeerProblemKind found) => new(peer.Did, address.Shown, found)
-        {
-            Detail = found == PeerProblemKind.WrongNetwork
-                ? Handshake.NetworkMismatch(network, self.Network)
-                : "",
-            IsRefusal = isRefused || found == PeerProblemKind.WrongNetwork,
-            IsIncoming = isAccepted,
-            IsOtherDatabase = members.IsForOtherDatabase,
         };
     }
 
@@ -293,8 +225,8 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     public bool IsHub { get; init; }
 
-    /// <summary>Null unless the node runs in a seat of a shared database.</summary>
-    public SeatClaim? Seat { get; init; }
+    /// <summary>It is asked when the peer's proof has arrived. Null admits no guests.</summary>
+    public IGuestList? Guests { get; init; }
 
     public long? Now() => Time?.GetUtcNow().ToUnixTimeMilliseconds();
 

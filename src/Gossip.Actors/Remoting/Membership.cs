@@ -28,19 +28,16 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
     /// <inheritdoc cref="GossipOptions.HubsOfSite"/>
     public IReadOnlyCollection<Did>? Hubs { get; init; }
 
-    /// <summary>Finds the peers that are accepted as guests; null if none are.</summary>
-    public Func<Did, bool>? IsInvited { get; set; }
-
     /// <summary>Null unless this node has a seat in a shared database.</summary>
-    public ISeatAdmission? Seats { get; init; }
+    public IDatabaseAdmission? Database { get; init; }
 
     /// <summary>
     /// Identifies the shared database, and is empty without one. It comes from the stored secret,
     /// so that every copy has the id of its original, also one that an earlier release has made.
     /// </summary>
-    public byte[] DatabaseId => Seats is null
+    public byte[] DatabaseId => Database is null
         ? []
-        : HMACSHA256.HashData(Seats.Secret, "gossip/database/1"u8)[..DatabaseIdBytes];
+        : HMACSHA256.HashData(Database.Secret, "gossip/database/1"u8)[..DatabaseIdBytes];
 
     /// <summary>Whether these are the rules for a peer that uses another database.</summary>
     public bool IsForOtherDatabase { get; private init; }
@@ -58,13 +55,13 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
         Hubs = Hubs,
     };
 
-    private byte[]? Secret => configured ?? (IsForOtherDatabase ? null : Seats?.Secret);
+    private byte[]? Secret => configured ?? (IsForOtherDatabase ? null : Database?.Secret);
 
     /// <exception cref="GossipException">member-secret: it cannot be used.</exception>
-    public static Membership Of(GossipOptions options, ISeatAdmission? seats = null) =>
+    public static Membership Of(GossipOptions options, IDatabaseAdmission? database = null) =>
         new(options.Members, MemberSecret.Of(options), options.TrustsLoopback)
         {
-            Seats = seats,
+            Database = database,
             IsRequired = options.MembersOnly,
             ExpectsGuests = options.HasGuests,
             IsHub = options.Preset == GossipPreset.Hub,
@@ -76,9 +73,16 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? configur
     /// the stored secret, so only a configured one counts with another database.
     /// </summary>
     public Membership ForDatabase(ReadOnlySpan<byte> id) =>
-        Seats is null || id.IsEmpty || id.SequenceEqual(DatabaseId)
+        Database is null || id.IsEmpty || id.SequenceEqual(DatabaseId)
             ? this
-            : new(keys, configured, isOpen) { Seats = Seats, IsForOtherDatabase = true };
+            : new(keys, configured, isOpen) { Database = Database, IsForOtherDatabase = true };
+
+    /// <summary>
+    /// Whether this node reads the proof of a peer that has dialed it before it sends its own, so
+    /// that it can answer with a refusal instead.
+    /// </summary>
+    public bool ReadsProofFirst(ReadOnlySpan<byte> databaseId) =>
+        IsRequired || (Database is not null && !databaseId.IsEmpty);
 
     /// <summary>Computes what a prover shows to a verifier; empty without a secret.</summary>
     public byte[] Prove(Party prover, Party verifier) => Secret is not { } secret

@@ -11,15 +11,14 @@ namespace Gossip.Actors.Remoting;
 /// live. It replaces a serializer that also reads failures, routers and configurations: for a
 /// failure, that one calls the constructor of whatever type the peer names.
 /// </summary>
-internal sealed class NarrowSerializer(ExtendedActorSystem system)
-    : SerializerWithStringManifest(system)
+internal sealed class NarrowSerializer(ExtendedActorSystem owner)
+    : SerializerWithStringManifest(owner)
 {
     /// <summary>Identify and its answer, an actor's path, heartbeats and their answers.</summary>
     private static readonly FrozenSet<string> Read =
         new[] { "ID", "AID", "AR", "RWHB", "RWHR" }.ToFrozenSet(StringComparer.Ordinal);
 
-    private readonly MiscMessageSerializer _wide = new(system);
-    private readonly PeerConnections? _connections = PeerConnections.Of(system);
+    private readonly MiscMessageSerializer _wide = new(owner);
 
     public override int Identifier => 16;
 
@@ -34,7 +33,7 @@ internal sealed class NarrowSerializer(ExtendedActorSystem system)
             return _wide.FromBinary(bytes, manifest);
         }
 
-        _connections?.CountDropped();
+        PeerConnections.Of(system)?.CountDropped();
         throw new SerializationException(
             $"Messages with the manifest '{manifest}' are not accepted.");
     }

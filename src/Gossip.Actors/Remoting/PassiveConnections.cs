@@ -9,14 +9,15 @@ namespace Gossip.Actors.Remoting;
 /// to a connection that a peer opened, so it cannot answer a peer that does not listen. The node is
 /// not refused, because it still works with all other peers.
 /// </summary>
-internal static partial class PassiveConnections
+internal sealed partial class PassiveConnections(ActorSystem system, ILogger logger)
 {
     private const string Setting = "akka.remote.use-passive-connections";
 
-    /// <summary>Warns now, and logs an error when the first affected peer connects.</summary>
+    private int _hasNoted;
+
     public static void ReportIfOff(ActorSystem system, PeerConnections connections, ILogger logger)
     {
-        if (system.Settings.Config.GetBoolean(Setting, @default: true))
+        if (!AreOff(system))
         {
             return;
         }
@@ -24,19 +25,24 @@ internal static partial class PassiveConnections
         if (connections.Listener is null)
         {
             OffWithoutListener(logger);
-            return;
         }
-
-        Off(logger);
-        var isReported = 0;
-        connections.AcceptedNonListening = peer =>
+        else
         {
-            if (Interlocked.Exchange(ref isReported, 1) == 0)
-            {
-                CannotAnswer(logger, peer);
-            }
-        };
+            Off(logger);
+        }
     }
+
+    /// <summary>Logs an error when the first affected peer connects.</summary>
+    public void NoteNonListening(Did peer)
+    {
+        if (Interlocked.Exchange(ref _hasNoted, 1) == 0 && AreOff(system))
+        {
+            CannotAnswer(logger, peer);
+        }
+    }
+
+    private static bool AreOff(ActorSystem system) =>
+        !system.Settings.Config.GetBoolean(Setting, @default: true);
 
     [LoggerMessage(680, LogLevel.Warning,
         $"{Setting} is off, so peers that do not listen cannot replicate with this node. Remove "

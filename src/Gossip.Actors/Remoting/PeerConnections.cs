@@ -19,10 +19,11 @@ internal sealed class PeerConnections(
     LocalGreeting self,
     Membership members,
     GossipOptions options,
-    NodeClock clock)
+    NodeClock clock) : IExtension
 {
-    private const string SeatTaken = "another instance has taken the peer's seat";
+    public const string Superseded = "another instance has taken the peer's seat";
 
+    private readonly ITunnelingTransport? _tunnels = transport as ITunnelingTransport;
     private readonly ConcurrentDictionary<AkkaAddress, Association> _unclaimed = new();
     private readonly ConcurrentDictionary<long, Association> _associations = new();
     private readonly TaskCompletionSource _accepting =
@@ -57,27 +58,11 @@ internal sealed class PeerConnections(
     /// <summary>Connections and rate limits of each identity.</summary>
     public PeerConnectionCounts Counts { get; } = new(options, clock);
 
-    /// <summary>Called when a connection has reached a limit, with a description.</summary>
-    public Action<LimitKind, string> Exceeded { get; set; } = (_, _) => { };
-
-    /// <summary>Called with the key and address of a peer that members-only excludes.</summary>
-    public Action<Did, string, PeerProblem?> RefusedStranger { get; set; } = (_, _, _) => { };
-
-    /// <summary>Called with a peer's key and with the problem that its greeting showed.</summary>
-    public Action<Did, PeerProblem?> Greeted { get; set; } = (_, _) => { };
-
-    /// <summary>Called with the key of a peer that has connected and cannot be dialed.</summary>
-    public Action<Did> AcceptedNonListening { get; set; } = _ => { };
-
-    /// <summary>Returns this node's <see cref="KnownMemberList"/>.</summary>
-    public Func<KeyValuePair<Did, long>[]>? KnownMembers { get; set; }
-
-    /// <summary>Returns where a node is dialed if others have its address too; otherwise null.
+    /// <summary>
+    /// Null until the node is built. Akka.Remote needs the connections earlier, when the actor
+    /// system starts.
     /// </summary>
-    public Func<AkkaAddress, string?> FindDetour { get; set; } = _ => null;
-
-    /// <inheritdoc cref="LocalGreeting.Evidence"/>
-    public IRefusalEvidence? Evidence { get; set; }
+    public IConnectionOwner? Owner { get; set; }
 
     /// <summary>
     /// Whether members can reach actors other than the sessions. They cannot in an application's
@@ -92,33 +77,27 @@ internal sealed class PeerConnections(
     public long Dropped => Interlocked.Read(ref _dropped);
 
     /// <summary>Finds a system's connections; null when it does not use this transport.</summary>
-    public static PeerConnections? Of(ActorSystem system) =>
-        GossipSetup.Of(system)?.Connections;
+    public static PeerConnections? Of(ActorSystem system) => system.GetExtension<PeerConnections>();
+
+    public IEnumerable<Association> Open => _associations.Values.Where(one => one.IsOpen);
 
     /// <summary>Members that are connected now.</summary>
-    public IEnumerable<AkkaAddress> Members => _associations.Values
-        .Where(association => association is { IsOpen: true, IsMember: true })
-        .Select(association => association.RemoteAddress);
+    public IEnumerable<AkkaAddress> Members =>
+        Open.Where(one => one.IsMember).Select(one => one.RemoteAddress);
 
-    /// <summary>The seats with which peers are connected now.</summary>
-    public IEnumerable<SeatClaim> Seats => _associations.Values
-        .Where(association => association.IsOpen).Select(association => association.Seat)
-        .OfType<SeatClaim>();
+    /// <summary>Lets <see cref="Of"/> find these connections.</summary>
+    public void AddTo(ActorSystem system) => system.RegisterExtension(new Extension(this));
 
     /// <summary>Whether a peer is connected through the shared database.</summary>
-    public bool IsLinked(Did peer) =>
-        _associations.Values.Any(association => association.IsOpen && IsLink(association, peer));
+    public bool HasTunnel(Did peer) => Open.Any(one => IsTunnel(one, peer));
 
-    public Task CloseLinksAsync(Did peer, string reason) =>
-        CloseAsync(association => IsLink(association, peer), reason);
+    public Task CloseTunnelsAsync(Did peer, string reason) =>
+        CloseAsync(one => IsTunnel(one, peer), reason);
 
     /// <summary>The key of the member that is connected with this address; else null.</summary>
     public Did? MemberAt(AkkaAddress address) => _associations.Values.FirstOrDefault(
         association => association is { IsOpen: true, IsMember: true }
             && association.RemoteAddress.WithProtocol(address.Protocol).Equals(address))?.Peer;
-
-    /// <summary>Also accepts the peers for which a function returns true, as guests.</summary>
-    public void AdmitGuests(Func<Did, bool> isInvited) => members.IsInvited = isInvited;
 
     /// <summary>Begins to accept peers.</summary>
     public void Accept() => _accepting.TrySetResult();
@@ -159,7 +138,7 @@ internal sealed class PeerConnections(
     {
         if (!_unclaimed.TryRemove(address, out var dialed))
         {
-            var target = FindDetour(address) ?? RemoteAddress.ListenAddressOf(address)
+            var target = _tunnels?.FindDetour(address) ?? RemoteAddress.ListenAddressOf(address)
                 ?? throw new TransportException(
                     $"{address} does not listen for connections, so it has to connect to this "
                     + "node.");
@@ -194,7 +173,7 @@ internal sealed class PeerConnections(
         var accepted = await GreetAsync(connection, isAccepted: true, stop).ConfigureAwait(false);
         if (RemoteAddress.ListenAddressOf(accepted.RemoteAddress) is null)
         {
-            AcceptedNonListening(accepted.Peer);
+            Owner?.NoteNonListening(accepted.Peer);
         }
 
         foreach (var older in _associations.Values.Where(other => other.Peer == accepted.Peer))
@@ -246,10 +225,9 @@ internal sealed class PeerConnections(
 
     public Task CloseAsync() => CloseAsync(_ => true, "this node is shutting down");
 
-    /// <summary>Closes the connections of the instances whose seats others have taken.</summary>
-    public Task CloseSupersededAsync(SeatList seats) => CloseAsync(
-        association => association.Seat is { } claim && seats.IsSuperseded(association.Peer, claim),
-        SeatTaken);
+    public Task CloseAsync(Func<Association, bool> selects, string reason) => Task.WhenAll(
+        _associations.Values.Concat(_unclaimed.Values).Where(selects)
+            .Select(association => association.CloseAsync(reason)));
 
     /// <summary>Closes all connections, and makes no further ones.</summary>
     public Task RefuseAllAsync(string reason)
@@ -258,12 +236,8 @@ internal sealed class PeerConnections(
         return CloseAsync(_ => true, reason);
     }
 
-    private static bool IsLink(Association association, Did peer) =>
-        association.Peer == peer && LinkAddress.TryParse(association.SocketAddress) is not null;
-
-    private Task CloseAsync(Func<Association, bool> selects, string reason) => Task.WhenAll(
-        _associations.Values.Concat(_unclaimed.Values).Where(selects)
-            .Select(association => association.CloseAsync(reason)));
+    private bool IsTunnel(Association association, Did peer) =>
+        association.Peer == peer && _tunnels?.IsTunnel(association.SocketAddress) == true;
 
     private async Task<Association> OpenAsync(string address, CancellationToken stop) =>
         await GreetAsync(
@@ -282,7 +256,7 @@ internal sealed class PeerConnections(
             if (allowance is null)
             {
                 var refusal = $"{full.Reason} is reached";
-                Exceeded(full.Limit, $"{connection.RemoteAddress}: {refusal}");
+                Owner?.Exceed(full.Limit, $"{connection.RemoteAddress}: {refusal}");
                 await Greeting.RefuseAsync(connection, refusal, either.Token).ConfigureAwait(false);
                 throw new TransportException(refusal);
             }
@@ -293,32 +267,35 @@ internal sealed class PeerConnections(
                 throw new TransportException(reason);
             }
 
-            var evidence = Evidence?.Concerns(connection.Peer) == true ? Evidence : null;
-            var own = self with { KnownMembers = KnownMembers?.Invoke(), Evidence = evidence };
+            var own = self with
+            {
+                Evidence = Owner?.FindEvidence(connection.Peer),
+                KnownMembers = Owner?.KnownMembers,
+                Guests = Owner,
+            };
             var greeting = await Greeting
                 .ExchangeAsync(connection, own, members, isAccepted, either.Token)
                 .ConfigureAwait(false);
-            KeepLatestHolder(connection, greeting.ServiceSeat);
-            Greeted(connection.Peer, greeting.Problem);
+            KeepLatestHolder(connection, greeting.Place);
+            Owner?.NoteGreeting(connection.Peer, greeting.Problem);
             var (address, isMember) = greeting;
             return new(this, Interlocked.Increment(ref _last), connection, address, isMember)
             {
                 Allowance = allowance,
                 IsAccepted = isAccepted,
                 KnownMembers = greeting.KnownMembers,
-                Seat = greeting.Seat,
-                ServiceSeat = greeting.ServiceSeat,
+                Place = greeting.Place,
             };
         }
         catch (Exception e)
         {
             if (e is TransportException { IsStranger: true } stranger)
             {
-                RefusedStranger(connection.Peer, connection.RemoteAddress, stranger.Problem);
+                Owner?.NoteStranger(connection.Peer, connection.RemoteAddress, stranger.Problem);
             }
             else if (e is TransportException { Problem: { } problem })
             {
-                Greeted(connection.Peer, problem);
+                Owner?.NoteGreeting(connection.Peer, problem);
             }
 
             await connection.DisposeAsync().ConfigureAwait(false);
@@ -347,22 +324,20 @@ internal sealed class PeerConnections(
     /// service cannot look that up either, and goes by the number of the taking.
     /// </summary>
     /// <exception cref="TransportException">A later holder of the seat is connected.</exception>
-    private void KeepLatestHolder(IConnection connection, ServiceSeat? seat)
+    private void KeepLatestHolder(IConnection connection, DatabasePlace place)
     {
-        if (seat is null)
+        if (place.Service is null)
         {
             return;
         }
 
-        if (_associations.Values.Any(other => other.IsOpen && other.Peer == connection.Peer
-            && other.ServiceSeat?.Supersedes(seat) == true))
+        if (Open.Any(other => other.Peer == connection.Peer && other.Place.Supersedes(place)))
         {
-            throw new TransportException($"{connection.RemoteAddress} is refused: {SeatTaken}.");
+            throw new TransportException($"{connection.RemoteAddress} is refused: {Superseded}.");
         }
 
         _ = CloseAsync(
-            other => other.Peer == connection.Peer && seat.Supersedes(other.ServiceSeat),
-            SeatTaken);
+            other => other.Peer == connection.Peer && place.Supersedes(other.Place), Superseded);
     }
 
     /// <summary>Closes a dialled connection that Akka.Remote has not taken over in time.</summary>
@@ -374,5 +349,11 @@ internal sealed class PeerConnections(
         {
             await dialed.CloseAsync("no session was started").ConfigureAwait(false);
         }
+    }
+
+    private sealed class Extension(PeerConnections connections)
+        : ExtensionIdProvider<PeerConnections>
+    {
+        public override PeerConnections CreateExtension(ExtendedActorSystem system) => connections;
     }
 }

@@ -9,11 +9,9 @@ namespace Gossip.Actors.Remoting;
 /// Refuses messages whose sender names their type. It replaces serializers that would create such
 /// objects: a peer chooses the serializer by its number, whatever is bound to it here.
 /// </summary>
-internal abstract class RefusingSerializer(ExtendedActorSystem system)
-    : SerializerWithStringManifest(system)
+internal abstract class RefusingSerializer(ExtendedActorSystem owner)
+    : SerializerWithStringManifest(owner)
 {
-    private readonly PeerConnections? _connections = PeerConnections.Of(system);
-
     /// <summary>Returns an empty string, so that not even the named type is looked up.</summary>
     public override string Manifest(object o) => "";
 
@@ -23,7 +21,7 @@ internal abstract class RefusingSerializer(ExtendedActorSystem system)
 
     public override object FromBinary(byte[] bytes, string manifest)
     {
-        _connections?.CountDropped();
+        PeerConnections.Of(system)?.CountDropped();
         throw new SerializationException("Polymorphic messages are not accepted.");
     }
 

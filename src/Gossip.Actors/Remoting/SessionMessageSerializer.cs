@@ -9,7 +9,8 @@ namespace Gossip.Actors.Remoting;
 /// each side, so bodies travel beside it: this serializer returns a placeholder, and the transport
 /// sends and receives the body in a frame of its own (see <see cref="Association"/>).
 /// </summary>
-internal sealed class SessionMessageSerializer : SerializerWithStringManifest
+internal abstract class SessionMessageSerializer(
+    ExtendedActorSystem system, PeerConnections? connections) : SerializerWithStringManifest(system)
 {
     public const int Id = 7701;
 
@@ -20,17 +21,6 @@ internal sealed class SessionMessageSerializer : SerializerWithStringManifest
 
     [ThreadStatic]
     private static SessionMessage? _serialized;
-
-    private readonly PeerConnections? _connections;
-
-    /// <summary>Called by Akka while the system starts.</summary>
-    public SessionMessageSerializer(ExtendedActorSystem system)
-        : base(system)
-    {
-        var setup = GossipSetup.Of(system);
-        setup?.Attach(system);
-        _connections = setup?.Connections;
-    }
 
     public override int Identifier => Id;
 
@@ -43,7 +33,7 @@ internal sealed class SessionMessageSerializer : SerializerWithStringManifest
     }
 
     public override object FromBinary(byte[] bytes, string manifest) =>
-        _connections?.TakeBody(bytes) is var (origin, body)
+        connections?.TakeBody(bytes) is var (origin, body)
             ? new SessionMessage(manifest, body) { Origin = origin }
             : throw new SerializationException(
                 $"The message '{manifest}' arrived without its body.");

@@ -77,6 +77,30 @@ public sealed class AdmissionTests
     }
 
     [Theory]
+    [InlineData("valid seat copy", "None")]
+    [InlineData("self", "None")]
+    [InlineData("wrong", "NotMember DifferentSecret")]
+    [InlineData("refuses", "ByPeer NotAccepted")]
+    [InlineData("valid listed invited lost-seat", "SeatNotHeld")]
+    [InlineData("valid self lost-seat", "SeatNotHeld")]
+    [InlineData("valid lost-seat copy", "SeatNotHeld DatabaseCopy")]
+    [InlineData("valid lost-seat copy incoming", "SeatNotHeld")]
+    [InlineData("valid unchecked-seat copy", "SeatUnchecked")]
+    [InlineData("refuses-seat", "OwnSeatNotHeld")]
+    [InlineData("refuses-seat copy", "OwnSeatNotHeld DatabaseCopy")]
+    [InlineData("cannot-check copy", "OwnSeatUnchecked")]
+    public void Every_refusal_has_a_cause(string peer, string expected)
+    {
+        var rules = Membership.Of(Split("secret list").Aggregate(new GossipOptions(), With)).Rules;
+        var credentials = Split(peer).Aggregate(new PeerCredentials(Some.Author(2)), With);
+
+        var admission = Admission.Decide(rules, credentials);
+
+        Assert.Equal(expected, $"{admission.Cause} {admission.Problem}".TrimEnd());
+        Assert.Equal(expected != "None", admission.Standing == PeerStanding.Refused);
+    }
+
+    [Theory]
     [InlineData("", null)]
     [InlineData("dials", null)]
     [InlineData("alone", null)]
@@ -137,7 +161,13 @@ public sealed class AdmissionTests
         "wrong" => peer with { Secret = SecretProof.Wrong },
         "listed" => peer with { Key = Listed },
         "invited" => peer with { IsInvited = true },
-        "seat" => peer with { HasSeat = true },
+        "seat" => peer with { Seat = SeatCheck.Held },
+        "lost-seat" => peer with { Seat = SeatCheck.NotHeld },
+        "unchecked-seat" => peer with { Seat = SeatCheck.Unchecked },
+        "refuses-seat" => peer with { HasRefused = true, OwnSeat = SeatCheck.NotHeld },
+        "cannot-check" => peer with { HasRefused = true, OwnSeat = SeatCheck.Unchecked },
+        "copy" => peer with { MayUseCopy = true },
+        "incoming" => peer with { IsIncoming = true },
         "self" => peer with { IsSelf = true },
         "fleet" => peer with { ExpectsGuests = true },
         "hub" => peer with { ExpectsGuests = true, IsHub = true },

@@ -38,7 +38,7 @@ public sealed class RestartingActorTests : Akka.TestKit.Xunit2.TestKit
     {
         _context = new(new(Some.Author(1), 1, "test", ""), new(), _clock, _log, default);
         _outputs = new(_context);
-        _node = new(_context, _store, _outputs, _topics, new(_context, _outputs.Facts));
+        _node = new(_context, _store, _outputs, _topics, new(_context, _outputs.Facts), []);
         _actors = new(_node.Router);
     }
 

@@ -1,7 +1,10 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The parts of a node that serve a hub or one of its sites.</summary>
-internal sealed class FleetParts : IStatusSource
+internal sealed class FleetParts : IStatusSource, IPeerRelations
 {
     public FleetParts(
         NodeFrame frame, AdministrationParts administration, LatestTopics latest,
@@ -16,12 +19,10 @@ internal sealed class FleetParts : IStatusSource
         Unsent = new(
             node, frame.Storage, topics, hub, Roster, frame.Watermarks, frame.Calls,
             (topic, sent, stop) => backlogs.MeasureAsync(topic, "hub", new(sent, 0), stop));
-
-        // Both are set afterwards, because a fleet is built on the parts that call them.
-        frame.Effects.Reports.PeerEvents.NameInFleet = Roster.DescribeRole;
-        frame.Dialer.Evidence = node.Options.AdmitsGuests
+        Evidence = node.Options.AdmitsGuests
             ? new RefusalEvidence(node, topics, frame.Router, administration.Topics)
             : null;
+        frame.Roles.Add<IPeerRelations>(this);
 
         var problems =
             new FleetProblems(node, topics, hub, Roster, facts, frame.Outputs.PeerProblems);
@@ -44,6 +45,10 @@ internal sealed class FleetParts : IStatusSource
     public SiteFigures Figures { get; }
 
     public UnsentMessages Unsent { get; }
+
+    public IRefusalEvidence? Evidence { get; }
+
+    public string? Describe(Did peer) => Roster.DescribeRole(peer);
 
     public NodeStatus AddTo(NodeStatus status) => status with { Unsent = Unsent.Current };
 }

@@ -9,27 +9,13 @@ namespace Gossip.Actors.Runtime;
 /// Tells the <see cref="SeatTransport"/> which seats it may dial through the database, and ends
 /// those links when they are dead or no longer needed.
 /// </summary>
-internal sealed class SeatLinks
+internal sealed class SeatLinks(
+    NodeContext node, SeatTransport transport, PeerConnections connections)
 {
     /// <summary>Each attempt can cost both instances a handshake.</summary>
     public static readonly TimeSpan DirectRetryInterval = TimeSpan.FromSeconds(10);
 
-    private readonly NodeContext _node;
-    private readonly SeatTransport _transport;
-    private readonly PeerConnections _connections;
     private bool _isLogged;
-
-    public SeatLinks(NodeContext node, SeatTransport transport, PeerConnections connections)
-    {
-        (_node, _transport, _connections) = (node, transport, connections);
-        transport.IsConnectedDirectly = IsConnectedDirectly;
-
-        // Akka.Remote often dials a connection of its own in order to answer on a new one.
-        connections.FindDetour = address => transport.Routes.FirstOrDefault(route =>
-            route.Key != route.Value.Address && RemoteAddress.IsOf(address, route.Value.Did)
-            && route.Value.Address.Equals(
-                RemoteAddress.ListenAddressOf(address), StringComparison.OrdinalIgnoreCase)).Key;
-    }
 
     /// <summary>Returns the routes to the seats, which the transport uses from now on.</summary>
     public ImmutableDictionary<string, Seat> Follow(SeatView view)
@@ -37,10 +23,11 @@ internal sealed class SeatLinks
         var running = view.Occupied
             .Where(seat => seat.Address.Length > 0 && view.List.StateOf(seat) == SeatState.Held)
             .ToList();
-        _transport.Routes = FindRoutes(running, view.Own);
-        _transport.Links.KeepOpen(isNeeded: !running.TrueForAll(IsConnectedDirectly));
+        var routes = FindRoutes(running, view.Own);
+        transport.Follow(routes, connections);
+        transport.Links.KeepOpen(isNeeded: !running.TrueForAll(connections.ReachDirectly));
         LogOnce(view);
-        return _transport.Routes;
+        return routes;
     }
 
     /// <summary>No reset arrives from a process that has ended, but its lock ends with it.
@@ -48,25 +35,22 @@ internal sealed class SeatLinks
     public Task CloseDeadAsync(SeatView view) => Task.WhenAll(
         from seat in FindLinked(view)
         where !seat.IsLocked || seat.IsReleased
-        select _connections.CloseLinksAsync(seat.Did, "its instance has left the database"));
+        select connections.CloseTunnelsAsync(seat.Did, "its instance has left the database"));
 
     /// <summary>Closes the links to seats that answer directly, so that they are dialed again.
     /// </summary>
     public Task MoveToDirectRoutesAsync(SeatView view, CancellationToken stop) =>
         Task.WhenAll(FindLinked(view).ToList().Select(async seat =>
         {
-            if (await _transport.CanDialDirectlyAsync(seat, stop).ConfigureAwait(false))
+            if (await transport.CanDialDirectlyAsync(seat, stop).ConfigureAwait(false))
             {
-                await _connections.CloseLinksAsync(seat.Did, "a direct connection is possible")
+                await connections.CloseTunnelsAsync(seat.Did, "a direct connection is possible")
                     .ConfigureAwait(false);
             }
         }));
 
     private IEnumerable<Seat> FindLinked(SeatView view) =>
-        view.List.Seats.Where(seat => _connections.IsLinked(seat.Did));
-
-    private bool IsConnectedDirectly(Seat seat) =>
-        _connections.Seats.Contains(seat.Claim) && !_connections.IsLinked(seat.Did);
+        view.List.Seats.Where(seat => connections.HasTunnel(seat.Did));
 
     /// <summary>
     /// A seat is dialed under its own address if no other has it. One that does not listen dials
@@ -75,7 +59,7 @@ internal sealed class SeatLinks
     /// </summary>
     private ImmutableDictionary<string, Seat> FindRoutes(List<Seat> running, Seat ownSeat)
     {
-        var own = _node.Self.ListenAddress;
+        var own = node.Self.ListenAddress;
         var uses = running.Select(seat => seat.Address).Append(own).CountBy(address => address)
             .ToDictionary();
         return running
@@ -91,7 +75,7 @@ internal sealed class SeatLinks
         if (!_isLogged && FindLinked(view).FirstOrDefault() is { } seat)
         {
             _isLogged = true;
-            _node.Logger.SeatLinked(seat.Id);
+            node.Logger.SeatLinked(seat.Id);
         }
     }
 }

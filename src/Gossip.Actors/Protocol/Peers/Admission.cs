@@ -1,17 +1,34 @@
 namespace Gossip.Actors.Protocol;
 
-/// <summary>The decision about a peer that has greeted this node.</summary>
+/// <summary>
+/// The decision about a peer that has greeted this node. Its session checks two things again. The
+/// <see cref="Handshake"/> refuses another network, whose name a greeting can omit, and a
+/// <see cref="Guest"/> can lose its invitation while it is connected.
+/// </summary>
 /// <param name="Standing">What the peer may do.</param>
 /// <param name="Problem">What an operator should know about it; null if there is nothing.</param>
 internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind? Problem = null)
 {
+    /// <summary>Why the connection ends, if it does.</summary>
+    public RefusalCause Cause { get; private init; } =
+        Standing == PeerStanding.Refused ? RefusalCause.NotMember : RefusalCause.None;
+
     public static Admission Decide(AdmissionRules rules, PeerCredentials peer)
     {
+        if (FindSeatRefusal(peer) is var cause and not RefusalCause.None)
+        {
+            // Instances of one database refuse each other briefly when a seat changes hands. That
+            // needs no operator, and anybody can cause an incoming refusal.
+            var isCopy = cause is RefusalCause.OwnSeatNotHeld or RefusalCause.SeatNotHeld
+                && peer is { MayUseCopy: true, IsIncoming: false };
+            return Refuse(cause, isCopy ? PeerProblemKind.DatabaseCopy : null);
+        }
+
         // A node without a secret may be a site of this peer, and must not be told to copy one.
         var mayBeSite = peer.ExpectsGuests && !rules.HasSecret;
         if (peer.HasRefused)
         {
-            return new(PeerStanding.Refused, peer.UsesOtherDatabase ? FindMismatch(rules, peer)
+            return Refuse(RefusalCause.ByPeer, peer.UsesOtherDatabase ? FindMismatch(rules, peer)
                 : rules.ExpectsGuests || mayBeSite || peer.IsInvited
                     ? PeerProblemKind.NotInvitedByPeer
                 : rules.HasSecret ? PeerProblemKind.NotAccepted
@@ -22,14 +39,14 @@ internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind
         if (rules.Hubs is { } hubs && (peer.IsHub || hubs.Contains(peer.Key))
             && peer is { Secret: SecretProof.Valid, IsSelf: false })
         {
-            return new(PeerStanding.Refused, PeerProblemKind.HubSecret);
+            return Refuse(RefusalCause.NotMember, PeerProblemKind.HubSecret);
         }
 
         // A dump contains the keys of its seats, so only the secret admits another database.
         var isNamed = rules.Members.Contains(peer.Key)
             || (rules.TrustsLoopback && peer.Origin == PeerOrigin.OwnUser);
         var standing =
-            peer.HasSeat || peer.Secret == SecretProof.Valid ? PeerStanding.Member
+            peer.Seat == SeatCheck.Held || peer.Secret == SecretProof.Valid ? PeerStanding.Member
             : peer.UsesOtherDatabase ? PeerStanding.Refused
             : isNamed ? PeerStanding.Member
             : !rules.MembersOnly ? PeerStanding.Stranger
@@ -58,6 +75,19 @@ internal readonly record struct Admission(PeerStanding Standing, PeerProblemKind
             : new(standing, problem);
     }
 
+    private static Admission Refuse(RefusalCause cause, PeerProblemKind? problem) =>
+        new(PeerStanding.Refused, problem) { Cause = cause };
+
+    /// <summary>A copy of a database has its secret, so no secret makes up for a seat.</summary>
+    private static RefusalCause FindSeatRefusal(PeerCredentials peer) => peer switch
+    {
+        { OwnSeat: SeatCheck.NotHeld } => RefusalCause.OwnSeatNotHeld,
+        { OwnSeat: SeatCheck.Unchecked } => RefusalCause.OwnSeatUnchecked,
+        { Seat: SeatCheck.NotHeld } => RefusalCause.SeatNotHeld,
+        { Seat: SeatCheck.Unchecked } => RefusalCause.SeatUnchecked,
+        _ => RefusalCause.None,
+    };
+
     /// <summary>Returns null if neither side has or needs a secret.</summary>
     private static PeerProblemKind? FindMismatch(AdmissionRules rules, PeerCredentials peer) =>
         (rules.HasSecret, peer.Secret) switch
@@ -81,6 +111,33 @@ internal enum PeerStanding
     Guest,
 
     Member,
+}
+
+internal enum RefusalCause
+{
+    None,
+
+    /// <summary>The peer is neither a member nor a guest.</summary>
+    NotMember,
+
+    /// <summary>The peer takes this node for neither.</summary>
+    ByPeer,
+
+    SeatNotHeld,
+    SeatUnchecked,
+    OwnSeatNotHeld,
+    OwnSeatUnchecked,
+}
+
+/// <summary>What a shared database says about the seat of a node that greets.</summary>
+internal enum SeatCheck
+{
+    NotNeeded,
+    Held,
+    NotHeld,
+
+    /// <summary>The database cannot be reached.</summary>
+    Unchecked,
 }
 
 /// <summary>The settings on which an <see cref="Admission"/> depends.</summary>
@@ -114,8 +171,18 @@ internal sealed record PeerCredentials(Did Key)
 
     public PeerOrigin Origin { get; init; }
 
-    /// <summary>Whether this node's database has confirmed its seat.</summary>
-    public bool HasSeat { get; init; }
+    /// <summary>Whether it has dialed this node.</summary>
+    public bool IsIncoming { get; init; }
+
+    /// <summary>What this node's database says about its seat.</summary>
+    public SeatCheck Seat { get; init; }
+
+    /// <summary>What it says about this node's seat.</summary>
+    public SeatCheck OwnSeat { get; init; }
+
+    /// <summary>Whether both use a database, and it is no running instance of this node's.
+    /// </summary>
+    public bool MayUseCopy { get; init; }
 
     /// <summary>Whether this node accepts guests, and a policy or a setting names it.</summary>
     public bool IsInvited { get; init; }

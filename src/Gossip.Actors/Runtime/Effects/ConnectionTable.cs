@@ -97,7 +97,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes)
         {
             HasListedMembers = connection is { IsMember: true, KnownMembers: not null },
-            HasSeatHere = connection.Seat is not null && facts.Siblings?.HasOwnTables(peer) != true,
+            HasSeatHere = connection.Place.IsHere && facts.Siblings?.HasOwnTables(peer) != true,
             ListenAddress = RemoteAddress.ListenAddressOf(connection.RemoteAddress),
         };
         if (facts.Restrictions?.Barred.GetValueOrDefault(peer) is { } reason)
@@ -123,8 +123,8 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             connection.IsMember, isGuest: node.Options.MembersOnly && !connection.IsMember)
         {
             AnswersHello = dialedAddress is null,
-            HasSeatHere = connection.Seat is not null,
-            Service = connection.ServiceSeat?.Service,
+            HasSeatHere = connection.Place.IsHere,
+            Service = connection.Place.Service,
             OwnStage = () => facts.Stage,
             RequestScopes = facts.RequestScopes,
             LatestTerms = facts.LatestTerms,

@@ -21,11 +21,11 @@ internal sealed class EffectRunner
 
     public EffectRunner(
         NodeContext node, IEntryStore store, NodeOutputs outputs, CarriedTopics topics,
-        ConnectionTable connections)
+        ConnectionTable connections, IReadOnlyList<IPeerRelations> relations)
     {
         (_node, _store, _topics, _connections) = (node, store, topics, connections);
         (_facts, Calls) = (outputs.Facts, outputs.Calls);
-        Reports = new(node, outputs, topics);
+        Reports = new(node, outputs, topics, relations);
         Undeliverable = new(connections, Reports, Calls, topics);
         Router = new(Undeliverable.Handle);
         Direct = new(node, topics, Reports.Exceed);

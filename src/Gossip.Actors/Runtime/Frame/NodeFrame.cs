@@ -33,7 +33,7 @@ internal sealed class NodeFrame
         Jobs = new(node, Problems, IsStopping) { Decorate = inputs.DecorateJob };
         Outputs = new(node, Roles.Of<ISiblings>());
         Connections = new(node, Facts) { Ages = new(node, Storage.Features.EntryAges) };
-        Effects = new(node, Storage.Store, Outputs, Topics, Connections)
+        Effects = new(node, Storage.Store, Outputs, Topics, Connections, Roles.Of<IPeerRelations>())
         {
             Features = Roles.Of<IEffectRecipient>(),
         };

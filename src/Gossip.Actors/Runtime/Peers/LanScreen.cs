@@ -11,7 +11,8 @@ namespace Gossip.Actors.Runtime;
 /// announcement, so the greeting still decides.
 /// </summary>
 internal sealed partial class LanScreen(
-    GossipOptions options, Membership members, bool isSecretNew, ILogger logger) : ILanScreen
+    GossipOptions options, Membership members, IGuestList guests, bool isSecretNew, ILogger logger)
+    : ILanScreen
 {
     /// <summary>A real proof is longer, so a tag can never serve as one.</summary>
     private const int TagBytes = 8;
@@ -26,7 +27,7 @@ internal sealed partial class LanScreen(
         // A node of 0.6.0 announces no key, and may be a member.
         var isWanted = !options.MembersOnly || node.Key is not { } key
             || (node.Tag.Length > 0 && node.Tag == TagOf(key))
-            || options.Members.Contains(key) || members.IsInvited?.Invoke(key) == true;
+            || options.Members.Contains(key) || guests.Invites(key);
         if (!isWanted && Interlocked.Exchange(ref _hasLogged, 1) == 0)
         {
             // Replicas that were started without a secret each take themselves for a first node.

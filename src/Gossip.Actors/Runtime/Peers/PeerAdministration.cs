@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Actors.Runtime;
@@ -14,16 +15,13 @@ namespace Gossip.Actors.Runtime;
 internal sealed class PeerAdministration(
     NodeContext node, StoreAccess storage, PendingCalls pendingCalls, NodeFacts facts,
     PeerHistory peerHistory, NodeReadModel readModel, SignalRouter router, CarriedTopics topics,
-    Action<string> removeMember)
+    PeerConnections connections, Action<string> removeMember)
 {
     private const int ReasonCharactersMax = 200;
 
     /// <summary>Addresses that were found, and by whom.</summary>
     private readonly ConcurrentDictionary<(string Address, object Source), bool> _discovered =
         new();
-
-    /// <summary>Whether a peer is connected through the shared database.</summary>
-    public Predicate<Did> IsLinked { get; init; } = _ => false;
 
     /// <summary>Addresses that were found by other means than the options.</summary>
     public IEnumerable<string> Discovered => _discovered.Keys.Select(k => k.Address).Distinct();
@@ -40,7 +38,7 @@ internal sealed class PeerAdministration(
                 .Where(peer => peer.Did != node.Self.Did);
             var peers =
                 List([.. remembered], peer => peer.IsExpected(invited.Contains(peer.Did), now));
-            return node.Options.HasSeat ? [.. peers.Select(MarkIfLinked)] : peers;
+            return node.Options.HasSeat ? [.. peers.Select(MarkIfTunneled)] : peers;
         }
     }
 
@@ -205,8 +203,8 @@ internal sealed class PeerAdministration(
             readModel.Reputations.ToDictionary(p => p.Key.ToString(), p => Now(p.Value)));
     }
 
-    private PeerView MarkIfLinked(PeerView peer) =>
-        peer is { IsConnected: true, Did: { } did } && IsLinked(Did.Parse(did))
+    private PeerView MarkIfTunneled(PeerView peer) =>
+        peer is { IsConnected: true, Did: { } did } && connections.HasTunnel(Did.Parse(did))
             ? peer with { ViaDatabase = true }
             : peer;
 

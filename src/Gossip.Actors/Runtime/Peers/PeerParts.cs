@@ -19,17 +19,16 @@ internal sealed class PeerParts
         Known = new(node.Options.DataDirectory);
         Administration = new(
             node, frame.Storage, outputs.Calls, frame.Facts, outputs.PeerHistory, outputs.Status,
-            frame.Router, frame.Topics, removeMember)
-        {
-            IsLinked = frame.Dialer.IsLinked,
-        };
+            frame.Router, frame.Topics, frame.Dialer, removeMember);
         Expectations = new(
             node, Administration, frame.Facts, outputs.PeerHistory, Known, sources.Count > 0,
             isSecretNew);
         var history = new PeerHistoryUpkeep(node, outputs.PeerHistory, Administration.FindInvited);
         var clock = new ClockUpkeep(
             node, new(frame.Storage.Features.Database, node.Options.DataDirectory));
-        ConnectDialer(frame);
+        var gate = frame.Dialer.Owner = new PeerGate(
+            node.Options, frame.Topics, frame.Facts.Members, frame.Effects.Reports,
+            new(frame.System, node.Logger), frame.Roles.Of<IPeerRelations>());
 
         frame.Problems.AddSource(() => ClockProblems.Of(node.Clock.Judge()));
         frame.Problems.AddSource(outputs.PeerProblems.FindOutdated);
@@ -61,7 +60,7 @@ internal sealed class PeerParts
             if (node.Options.Discovery.Multicast == MulticastMode.On)
             {
                 var screen = new LanScreen(
-                    node.Options, frame.Dialer.Membership, isSecretNew, node.Logger);
+                    node.Options, frame.Dialer.Membership, gate, isSecretNew, node.Logger);
                 Administration.FindPeers(
                     [new LanPeers(node.Options, screen, node.Time)], frame.Jobs);
             }
@@ -73,22 +72,4 @@ internal sealed class PeerParts
     public PeerAdministration Administration { get; }
 
     public PeerExpectations Expectations { get; }
-
-    /// <summary>
-    /// These callbacks are set afterwards, because Akka.Remote needs the connections when the actor
-    /// system starts, which is before the node is built.
-    /// </summary>
-    private static void ConnectDialer(NodeFrame frame)
-    {
-        var (dialer, reports, options) = (frame.Dialer, frame.Effects.Reports, frame.Node.Options);
-        dialer.Exceeded = (limit, detail) => reports.Exceed(limit, 1, detail);
-        dialer.RefusedStranger = reports.RefuseStranger;
-        dialer.Greeted = reports.Greeted;
-        dialer.KnownMembers = () => frame.Facts.Members.All;
-        if (options.AdmitsGuests)
-        {
-            dialer.AdmitGuests(
-                peer => options.JoinOffersFrom.Contains(peer) || frame.Topics.Invites(peer));
-        }
-    }
 }

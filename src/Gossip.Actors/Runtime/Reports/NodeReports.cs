@@ -8,7 +8,9 @@ namespace Gossip.Actors.Runtime;
 /// Reports what happens in the node: counts and logs refusals and limits, publishes events, and
 /// answers questions about topics.
 /// </summary>
-internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, CarriedTopics topics)
+internal sealed class NodeReports(
+    NodeContext node, NodeOutputs outputs, CarriedTopics topics,
+    IReadOnlyList<IPeerRelations> relations)
 {
     /// <summary>The second in which each limit was logged last, from 1; 0: never.</summary>
     private readonly long[] _loggedAt = new long[Enum.GetValues<LimitKind>().Length];
@@ -16,7 +18,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     private readonly StrangerLog _strangers = new(node);
     private readonly PeerProblemLog _peerLog = new(node);
 
-    public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory);
+    public PeerEventLog PeerEvents { get; } = new(node, outputs.PeerHistory, relations);
 
     /// <summary>Occurs with each peer that is presumed to be gone for good.</summary>
     public event Action<Did>? Vanished;

@@ -4,11 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Logs the events about a peer, with its name if it has one.</summary>
-internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history)
+internal sealed partial class PeerEventLog(
+    NodeContext node, PeerHistory history, IReadOnlyList<IPeerRelations> relations)
 {
-    /// <summary>Names a peer that has no name of its own by its role, if it has one.</summary>
-    public Func<Did, string?> NameInFleet { get; set; } = _ => null;
-
     public void Write(NodeEvent happened)
     {
         var logger = node.Logger;
@@ -74,6 +72,7 @@ internal sealed partial class PeerEventLog(NodeContext node, PeerHistory history
 
     private string Describe(Did peer) => Describe(peer, history.NameOf(peer));
 
-    private string Describe(Did peer, string? name) =>
-        NodeName.Describe(name ?? NameInFleet(peer), $"{peer}");
+    private string Describe(Did peer, string? name) => NodeName.Describe(
+        name ?? relations.Select(one => one.Describe(peer)).OfType<string>().FirstOrDefault(),
+        $"{peer}");
 }

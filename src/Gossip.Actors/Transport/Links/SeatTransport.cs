@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Transport;
@@ -10,7 +12,7 @@ namespace Gossip.Actors.Transport;
 /// if neither side gets through soon. All other addresses are only dialed directly.
 /// </summary>
 internal sealed class SeatTransport(ITransport direct, LinkTransport links, TimeProvider time)
-    : ITransport
+    : ITransport, ITunnelingTransport
 {
     /// <summary>The peer sees this instance's seat within a second, and then dials it.</summary>
     private static readonly TimeSpan WaitForPeer = TimeSpan.FromSeconds(1.5);
@@ -21,14 +23,10 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
     /// <summary>When a wait for the direct route to an instance has last ended in vain.</summary>
     private readonly ConcurrentDictionary<long, long> _waitedAt = new();
 
+    private ImmutableDictionary<string, Seat> _routes = [];
+    private PeerConnections? _connections;
+
     public LinkTransport Links => links;
-
-    /// <summary>The running seats that this instance dials, by the addresses that it uses.
-    /// </summary>
-    public ImmutableDictionary<string, Seat> Routes { get; set; } = [];
-
-    /// <summary>Whether a seat has a connection that does not pass through the database.</summary>
-    public Predicate<Seat> IsConnectedDirectly { get; set; } = _ => false;
 
     public IEnumerable<KeyValuePair<string, long>> Counters =>
         direct.Counters.Concat(links.Counters);
@@ -37,9 +35,23 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
         direct.ListenAsync(address, stop);
 
     public Task<IConnection> DialAsync(string address, CancellationToken stop) =>
-        Routes.TryGetValue(address, out var seat)
+        _routes.TryGetValue(address, out var seat)
             ? DialSeatAsync(seat, stop)
             : direct.DialAsync(address, stop);
+
+    /// <summary>Sets the running seats that this instance dials.</summary>
+    /// <param name="routes">The seats, by the addresses that this instance uses.</param>
+    /// <param name="connections">They show whether a seat has dialed this instance.</param>
+    public void Follow(ImmutableDictionary<string, Seat> routes, PeerConnections connections) =>
+        (_connections, _routes) = (connections, routes);
+
+    public bool IsTunnel(string address) => LinkAddress.TryParse(address) is not null;
+
+    // Akka.Remote often dials a connection of its own in order to answer on a new one.
+    public string? FindDetour(Akka.Actor.Address node) => _routes.FirstOrDefault(route =>
+        route.Key != route.Value.Address && RemoteAddress.IsOf(node, route.Value.Did)
+        && route.Value.Address.Equals(
+            RemoteAddress.ListenAddressOf(node), StringComparison.OrdinalIgnoreCase)).Key;
 
     /// <summary>
     /// Returns whether a seat's instance answers at its own address, and soon enough. A slower
@@ -69,6 +81,8 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
             await dial.Result.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    private bool IsConnectedDirectly(Seat seat) => _connections?.ReachDirectly(seat) == true;
 
     private async Task<IConnection> DialSeatAsync(Seat seat, CancellationToken stop)
     {

@@ -11,7 +11,7 @@ namespace Gossip.AspNetCore.Api;
 /// network name and the clock. It starts no session, so nothing is replicated or penalized.
 /// </summary>
 internal sealed class BootstrapCheck(
-    GossipOptions options, ITransport transport, Did self, TimeProvider time)
+    GossipOptions options, ITransport transport, Did self, TimeProvider time) : IGuestList
 {
     private const string Name = "bootstrap";
 
@@ -28,6 +28,8 @@ internal sealed class BootstrapCheck(
 
     public static bool IsAdmittedByKey(GossipOptions options) =>
         options.Members.Count > 0 || options.Preset == GossipPreset.Site;
+
+    public bool Invites(Did peer) => IsGuest && options.IsHubOfSite(peer);
 
     public async Task<Finding> RunAsync(string address, CancellationToken stop)
     {
@@ -69,15 +71,14 @@ internal sealed class BootstrapCheck(
         {
             Network = options.Network,
             Time = time,
-            Seat = Seats?.Claim,
+            Guests = this,
         };
         var members = new Membership(
             [self, .. options.Members], MembershipCheck.Secret(options), options.TrustsLoopback)
         {
             ExpectsGuests = IsGuest,
             Hubs = options.HubsOfSite,
-            IsInvited = IsGuest ? options.IsHubOfSite : null,
-            Seats = Seats,
+            Database = SeatHandshake.Of(Seats),
         };
         using var late = new CancellationTokenSource(options.Times.HandshakeTimeout, time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
@@ -129,7 +130,7 @@ internal sealed class BootstrapCheck(
                 $"{address} is not listed in members, so this node refuses it."),
             _ when ClockOffsets.Warning(address, greeting.ClockOffset) is { } warning =>
                 new(Name, FindingLevel.Warning, warning),
-            { ServiceSeat.Service: var service } => new(Name, FindingLevel.Ok,
+            { Place.Service: { } service } => new(Name, FindingLevel.Ok,
                 $"{address} is reachable, and is a cluster member: '{service.Application}' in "
                 + "another database."),
             { IsMember: true } when !options.TrustsLoopback =>

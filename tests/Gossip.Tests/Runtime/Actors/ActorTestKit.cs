@@ -46,7 +46,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Problems = new(Node, () => Storage.IsStopping, text => text);
         var jobs = new NodeJobs(Node, Problems, () => Storage.IsStopping);
         var connections = new ConnectionTable(Node, Outputs.Facts);
-        var effects = new EffectRunner(Node, Store, Outputs, Topics, connections);
+        var effects = new EffectRunner(Node, Store, Outputs, Topics, connections, []);
         Machines = new(effects.Router);
         Calls = new(effects.Router, Outputs.Calls, Storage);
         var rollbacks = new RollbackWatch(Node, Outputs.Facts, Store);

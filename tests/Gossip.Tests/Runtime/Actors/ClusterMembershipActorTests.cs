@@ -56,7 +56,7 @@ public sealed class ClusterMembershipActorTests() : ActorTestKit(
         Node,
         new(
             Node, Storage, Outputs.Calls, Outputs.Facts, Outputs.PeerHistory, Outputs.Status,
-            Router, Parts.Topics, _ => { }),
+            Router, Parts.Topics, Parts.Dialer, _ => { }),
         Outputs.Show,
         Parts.Dialer)));
 }

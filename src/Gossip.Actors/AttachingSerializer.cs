@@ -1,0 +1,11 @@
+using Akka.Actor;
+using Gossip.Actors.Remoting;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// The serializer that remoting.conf names. Akka creates it when it has read all settings and has
+/// not started a transport yet, which is the time to attach the <see cref="GossipSetup"/>.
+/// </summary>
+internal sealed class AttachingSerializer(ExtendedActorSystem system)
+    : SessionMessageSerializer(system, GossipSetup.Of(system)?.Attach(system));
