@@ -6,7 +6,7 @@ namespace Gossip.Actors;
 /// <summary>Operations on other nodes.</summary>
 public sealed partial class GossipNode
 {
-    internal Runtime.PeerExpectations PeerExpectations => _node.Peers.Expectations;
+    internal Runtime.PeerExpectations PeerExpectations => _node.ExpectedPeers;
 
     internal Transport.ITransport PeerTransport => _node.Setup.Resources.Transport;
 
@@ -21,7 +21,7 @@ public sealed partial class GossipNode
     internal MemberContact Contact => _node.Outputs.Facts.Contact.Read(NodeClock.Pauses);
 
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
-    public ImmutableArray<PeerView> Peers() => _node.Peers.Administration.Peers;
+    public ImmutableArray<PeerView> Peers() => _node.Peers.Peers;
 
     /// <inheritdoc cref="Packages.NodePeers.ListMet"/>
     internal IEnumerable<string> ListMetPeers() =>
@@ -36,7 +36,7 @@ public sealed partial class GossipNode
     /// dropped.
     /// </summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
-    internal void Discover(string address) => _node.Peers.Administration.Discover(address);
+    internal void Discover(string address) => _node.Peers.Discover(address);
 
     /// <summary>
     /// Removes a peer that is gone for good, on this node and on all cluster members: from the list
@@ -46,7 +46,7 @@ public sealed partial class GossipNode
     /// <param name="address">Its DID or its address, as <see cref="Peers"/> shows them.</param>
     /// <exception cref="GossipException">peer-unknown, peer-self; peer-alive: it is connected.
     /// </exception>
-    public void RemovePeer(string address) => _node.Peers.Administration.Remove(address);
+    public void RemovePeer(string address) => _node.Peers.Remove(address);
 
     /// <summary>
     /// Clears the misconduct recorded for an identity and lifts its ban; a block stays. Returns its
@@ -54,7 +54,7 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     internal Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop = default) =>
-        _node.Peers.Administration.PardonAsync(peer, stop);
+        _node.Peers.PardonAsync(peer, stop);
 
     /// <summary>
     /// Forbids connections with an identity until it is unblocked, also after a restart. Returns
@@ -64,12 +64,12 @@ public sealed partial class GossipNode
     /// </exception>
     internal Task<PeerReputation> BlockAsync(
         Did peer, string reason, CancellationToken stop = default) =>
-        _node.Peers.Administration.BlockAsync(peer, reason, stop);
+        _node.Peers.BlockAsync(peer, reason, stop);
 
     /// <summary>Lifts a block; proven misconduct still counts. Returns as above.</summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     internal Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
-        _node.Peers.Administration.UnblockAsync(peer, stop);
+        _node.Peers.UnblockAsync(peer, stop);
 
     internal IReadOnlyList<string> ListPeersWith(string topic) =>
         [.. _node.Outputs.Facts.ComparisonsOf(IdOf(Resolve(topic).Name)).Select(peer => peer.Did)];

@@ -16,7 +16,7 @@ internal sealed class NodeFeatures
     {
         var (frame, messaging, conditions) = (core.Frame, core.Messaging, core.Conditions);
         var (topics, publisher) = (core.Administration.Topics, messaging.Publisher);
-        var (resources, peers) = (core.Setup.Resources, core.Peers.Administration);
+        var (resources, peers) = (core.Setup.Resources, core.Peers);
 
         var others = OtherSeats.Add(frame, resources.Lease, conditions);
         TopicActors = TopicActors.Build(frame, messaging, topics, conditions);
@@ -27,7 +27,7 @@ internal sealed class NodeFeatures
         Tracing = new(frame, core.Tracer, peers, TopicActors);
         Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
         Groups = GroupParts.Build(
-            frame, messaging, topics, conditions, core.Peers.Expectations,
+            frame, messaging, topics, conditions, core.ExpectedPeers,
             (IPeerFloors?)Viewer ?? core.Copies, others);
         GroupsInCore.AddTo(frame, Groups, resources.Signer);
         Backlogs = new(frame.Storage, frame.Watermarks, frame.Facts, frame.Node.Time);

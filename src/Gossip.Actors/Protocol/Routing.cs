@@ -54,7 +54,7 @@ internal static class Routing
         Signal.Send(var link, _) => To(new MachineId.Session(link)),
         Signal.TopicCarried => (
             [new MachineId.VersionVectors(), new MachineId.Retention()], Everyone.Sessions),
-        Signal.LatestEnabled => ([], Everyone.Sessions),
+        Signal.LatestChanged => ([], Everyone.Sessions),
         Signal.RetentionTermsChanged or Signal.StorageMeasured or Signal.ClockFollowed
             or Signal.DatesRead or Signal.CompactionWanted or Signal.HeldByCustodian
             or Signal.HeldByPeers or Signal.SweepDue => To(new MachineId.Retention()),

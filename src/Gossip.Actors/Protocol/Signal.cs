@@ -36,6 +36,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// </summary>
         public int Cost => CostOf(Bytes);
 
+        /// <summary>How far this node is with its first catch-up, in case the frame asks.</summary>
+        internal CatchUpStage OwnStage { get; init; } = CatchUpStage.Established;
+
         public static int CostOf(OutboundFrame frame) =>
             Math.Max(CompressedFrame.SizeOf(frame.Head) + frame.Tail.Length, 1024);
     }
@@ -307,6 +310,15 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// has to wait.
         /// </summary>
         public bool IsPeerWaiting { get; init; }
+
+        /// <summary>
+        /// Whether the peer has opened another connection since anything last arrived. It may have
+        /// given this one up, so a slow transfer no longer explains its silence.
+        /// </summary>
+        internal bool IsRedialed { get; init; }
+
+        /// <summary>Whether two processes are connected with the peer's key.</summary>
+        internal KeyUse PeerKeyUse { get; init; } = KeyUse.Exclusive;
     }
 
     /// <summary>Checks whether awaited answers are delayed by the link.</summary>
@@ -458,6 +470,13 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// </summary>
         internal ImmutableArray<Did> FormerKeys { get; init; } = [];
 
+        /// <summary>To a session: what the application's other instances are told.</summary>
+        internal LatestTerms? Latest { get; init; }
+
+        /// <summary>To a session: the scope of the unjoined topic whose requests these are.
+        /// </summary>
+        internal TopicScope? SourceScope { get; init; }
+
         /// <summary>Whether the node has left the topic, which nobody may read then.</summary>
         internal bool IsLeft { get; init; }
     }
@@ -475,8 +494,8 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// </summary>
     internal sealed record LimitsDeclared(TopicId Topic, TopicLimits Limits) : Signal;
 
-    /// <summary>Tells the sessions that a topic has new <see cref="LatestTerms"/>.</summary>
-    internal sealed record LatestEnabled(TopicId Topic) : Signal;
+    /// <summary>Tells the sessions that a topic has new terms, or none any more.</summary>
+    internal sealed record LatestChanged(TopicId Topic, LatestTerms? Terms = null) : Signal;
 
     /// <summary>A round found that the owner or a successor holds logs up to these slots.</summary>
     internal sealed record HeldByCustodian(TopicId Topic, ImmutableArray<Dot> Heads) : Signal;

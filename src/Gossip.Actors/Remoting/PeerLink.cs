@@ -170,7 +170,7 @@ internal sealed class PeerLink(
         _session.Tell(new Signal.FramePart(id, bytes));
     }
 
-    /// <inheritdoc cref="PeerSession.IsRedialed"/>
+    /// <inheritdoc cref="Signal.LivenessDue.IsRedialed"/>
     public bool IsRedialed => _isRedialed;
 
     /// <summary>Called when the peer has opened another connection.</summary>

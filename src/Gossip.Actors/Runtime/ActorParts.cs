@@ -38,12 +38,7 @@ internal sealed record ActorParts
 
     public required ReplayCheck Replays { get; init; }
 
-    /// <summary>Returns the addresses that were found by other means than the options.</summary>
-    public required Func<IEnumerable<string>> Discovered { get; init; }
-
-    /// <inheritdoc cref="TopicAdministration.JoinOfferedAsync"/>
-    public Func<Did, GossipMessage.PolicyOffer, Task<bool>> JoinOffered { get; init; } =
-        (_, _) => Task.FromResult(false);
+    public required IOfferedTopics Offers { get; init; }
 
     public IReadOnlyList<ITopicConsumer> Consumers { get; init; } = [];
 

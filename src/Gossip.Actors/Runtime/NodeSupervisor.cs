@@ -68,7 +68,7 @@ internal sealed class NodeSupervisor : ReceiveActor
     private Props PeerSession(NewSession session, SessionActor.FirstMessage? first) =>
         MachineProps.Of<SessionActor>(() => new(
             session, first, _parts.Node, _parts.Effects, _parts.Topics, _parts.Connections,
-            _parts.Queries, _parts.JoinOffered));
+            _parts.Queries, _parts.Offers, _parts.Outputs.Facts));
 
     private Child TopicSubscription(SupervisedMachine machine)
     {
@@ -93,7 +93,7 @@ internal sealed class NodeSupervisor : ReceiveActor
     private Child Peers(SupervisedMachine machine) =>
         new("peers", MachineProps.Of<PeerBookActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Outputs.Facts, _parts.Dialer,
-            _parts.Connections, _parts.Discovered)));
+            _parts.Connections)));
 
     private Child PeerExchange(SupervisedMachine machine) =>
         new("peer-exchange", MachineProps.Of<PeerExchangeActor>(() => new(

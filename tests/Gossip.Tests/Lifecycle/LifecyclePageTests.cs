@@ -54,7 +54,7 @@ public sealed partial class LifecyclePageTests
     [InlineData(nameof(StopStage.Handover), "ShutdownHandover GroupParts")]
     [InlineData(nameof(StopStage.Goodbye), "NodeActors GroupParts NodeFrame")]
     [InlineData(nameof(StopStage.Actors), "NodeActors GroupParts NodeLifecycle NodeSystem")]
-    [InlineData(nameof(StopStage.Close), "GroupParts NodeLifecycle PeerParts ResourceSteps")]
+    [InlineData(nameof(StopStage.Close), "GroupParts NodeLifecycle PeerSteps ResourceSteps")]
     public async Task The_steps_that_depend_on_each_other_stop_in_order(string stage, string parts)
     {
         await using var node = await StartAsync();

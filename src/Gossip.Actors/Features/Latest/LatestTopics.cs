@@ -113,7 +113,7 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
     public ValueTask CloseAsync(TopicId topic)
     {
         var wasOpen = _open.TryRemove(topic, out var open);
-        parts.Facts.LatestTerms.TryRemove(topic, out _);
+        WithdrawTerms(topic);
         return wasOpen ? open!.DisposeAsync() : default;
     }
 
@@ -148,13 +148,21 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
         if (told.GetValueOrDefault(id) != terms)
         {
             told[id] = terms;
-            parts.Router.Tell(new Signal.LatestEnabled(id));
+            parts.Router.Tell(new Signal.LatestChanged(id));
         }
 
         // The topic can have been closed since the check above.
         if (Find(id) is null)
         {
-            told.TryRemove(id, out _);
+            WithdrawTerms(id);
+        }
+    }
+
+    private void WithdrawTerms(TopicId topic)
+    {
+        if (parts.Facts.LatestTerms.TryRemove(topic, out _))
+        {
+            parts.Router.Tell(new Signal.LatestChanged(topic));
         }
     }
 

@@ -37,6 +37,7 @@ internal sealed class PeerSession(
     private State _state = new State.Greeting();
     private ulong _pings;
     private bool _isHelloDue;
+    private CatchUpStage _ownStage;
 
     /// <summary>The ping after whose answer policies are offered.</summary>
     private ulong? _offerPing;
@@ -58,30 +59,6 @@ internal sealed class PeerSession(
     /// <inheritdoc cref="Peer.Service"/>
     internal ServiceId? Service { get; init; }
 
-    /// <summary>Reads how far this node is with its first catch-up.</summary>
-    internal Func<CatchUpStage> OwnStage { get; init; } = () => CatchUpStage.Established;
-
-    /// <inheritdoc cref="SharedTopics.RequestScopes"/>
-    internal IReadOnlyDictionary<TopicId, TopicScope>? RequestScopes
-    {
-        init => _topics.RequestScopes = value;
-    }
-
-    /// <inheritdoc cref="SharedTopics.LatestTerms"/>
-    internal IReadOnlyDictionary<TopicId, LatestTerms>? LatestTerms
-    {
-        init => _topics.LatestTerms = value;
-    }
-
-    /// <summary>Reads whether two processes are connected with the peer's key.</summary>
-    internal Func<bool> IsPeerKeyShared { get; init; } = () => false;
-
-    /// <summary>
-    /// Whether the peer has opened another connection since anything last arrived in this session.
-    /// It may have given this one up, so a slow transfer no longer explains its silence.
-    /// </summary>
-    internal Func<bool> IsRedialed { get; init; } = () => false;
-
     private LinkMonitor Monitor => field ??= new(link, options, Say);
 
     private bool SharesGroups => isMember || !options.GroupsMembersOnly;
@@ -97,6 +74,7 @@ internal sealed class PeerSession(
                 Greet(now, outbox);
                 break;
             case Signal.Frame frame:
+                _ownStage = frame.OwnStage;
                 _liveness.Hear(now.Elapsed);
                 Read(frame, now, outbox);
                 break;
@@ -131,20 +109,20 @@ internal sealed class PeerSession(
             case Signal.TopicCarried carried:
                 Carry(carried, outbox);
                 break;
-            case Signal.LatestEnabled(var topic):
-                _topics.OfferLatest(topic, outbox);
+            case Signal.LatestChanged changed:
+                _topics.OfferLatest(changed.Topic, changed.Terms, outbox);
                 break;
             case Signal.LinkClosed(_, var reason):
                 ShowEarlyClose(now, outbox);
                 End(reason, GoodbyeCode.None, outbox);
                 break;
             case Signal.LivenessDue due:
-                if (due.IsPeerWaiting || (Monitor.MayPause(now.Elapsed) && !IsRedialed()))
+                if (due.IsPeerWaiting || (Monitor.MayPause(now.Elapsed) && !due.IsRedialed))
                 {
                     _liveness.Hear(now.Elapsed);
                 }
 
-                CheckLiveness(now, outbox);
+                CheckLiveness(due.PeerKeyUse, now, outbox);
                 break;
             case Signal.ResendState:
                 Restate(outbox);
@@ -315,7 +293,7 @@ internal sealed class PeerSession(
                 _clock.Receive(ping.Time, now);
                 _heardKeyUse = ping.KeyUse == KeyUse.NotGiven ? _heardKeyUse : ping.KeyUse;
                 var time = ping.Time > 0 ? now.Uncorrected.UnixMilliseconds : 0;
-                Say(new GossipMessage.Pong(ping.Token) { Time = time, Stage = OwnStage() }, outbox);
+                Say(new GossipMessage.Pong(ping.Token) { Time = time, Stage = _ownStage }, outbox);
                 break;
             case (State.Established(_, var names), GossipMessage.Pong pong):
                 _clock.Receive(pong, now);
@@ -581,7 +559,7 @@ internal sealed class PeerSession(
         Say(query, outbox);
     }
 
-    private void CheckLiveness(ClockReading now, Outbox outbox)
+    private void CheckLiveness(KeyUse use, ClockReading now, Outbox outbox)
     {
         switch (_liveness.Judge(now.Elapsed, _state is State.Greeting))
         {
@@ -599,7 +577,7 @@ internal sealed class PeerSession(
             ShareWaiting(established, now, outbox);
             _topics.OfferPolicies(proven, established.Names, outbox);
             FollowClocks(established, now, outbox);
-            FollowKeyUse(outbox);
+            FollowKeyUse(use, outbox);
         }
 
         if (_state is not State.Closed)
@@ -625,9 +603,8 @@ internal sealed class PeerSession(
     }
 
     /// <summary>Runs on a timer, like <see cref="FollowClocks"/>.</summary>
-    private void FollowKeyUse(Outbox outbox)
+    private void FollowKeyUse(KeyUse use, Outbox outbox)
     {
-        var use = IsPeerKeyShared() ? KeyUse.Shared : KeyUse.Exclusive;
         if (_toldKeyUse != use)
         {
             _toldKeyUse = use;

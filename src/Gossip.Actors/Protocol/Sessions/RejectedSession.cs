@@ -19,7 +19,7 @@ internal sealed class RejectedSession(Link link, Did proven, string? dialedAddre
                 break;
             case Signal.Send or Signal.TopicCarried or Signal.LinkClosed or Signal.LivenessDue
                 or Signal.FramePart or Signal.ForeignFrame or Signal.ResendState
-                or Signal.LatestEnabled or Signal.Stopping:
+                or Signal.LatestChanged or Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);

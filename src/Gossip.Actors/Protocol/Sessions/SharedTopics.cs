@@ -63,14 +63,6 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// </summary>
     public bool IsOfApplication { get; set; }
 
-    /// <summary>The latest-value topics that the application's other instances are told of.
-    /// </summary>
-    public IReadOnlyDictionary<TopicId, LatestTerms>? LatestTerms { get; set; }
-
-    /// <summary>The scopes of public topics whose requests are shared even if they are not carried.
-    /// </summary>
-    public IReadOnlyDictionary<TopicId, TopicScope>? RequestScopes { get; set; }
-
     /// <summary>Where the peer is.</summary>
     public PeerLocality Locality { get; set; }
 
@@ -204,7 +196,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     {
         var carried = _carried[topic];
         ExpectSchedules(topic, peer, names, outbox);
-        if (!MayRead(carried, peer) || !IsAllowedBySource(carried.Name, peer))
+        if (!MayRead(carried, peer) || !IsAllowedBySource(carried, peer))
         {
             Withdraw(topic, peer, names, outbox);
             return;
@@ -231,12 +223,19 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
     }
 
-    /// <summary>Names a topic again, now with its <see cref="TopicOffer.Latest"/>.</summary>
-    public void OfferLatest(TopicId topic, Outbox outbox)
+    /// <summary>Records a topic's <see cref="TopicOffer.Latest"/>, and names it again with them.
+    /// </summary>
+    public void OfferLatest(TopicId topic, LatestTerms? terms, Outbox outbox)
     {
-        if (IsOfApplication && _names?.Knows(topic) == true)
+        if (!_carried.TryGetValue(topic, out var carried))
         {
-            Subscribe(_carried[topic], _names, outbox);
+            return;
+        }
+
+        _carried[topic] = carried = carried with { Latest = terms };
+        if (terms is not null && IsOfApplication && _names?.Knows(topic) == true)
+        {
+            Subscribe(carried, _names, outbox);
         }
     }
 
@@ -376,22 +375,22 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     private bool MayRead(Signal.TopicCarried carried, Did peer) =>
         carried.Readers.Allow(peer) && Locality.IsWithin(carried.Scope);
 
-    private bool IsAllowedBySource(TopicName topic, Did peer) =>
-        GroupId.SourceOf(topic) is { } source ? MayReadDeadLetters(source, peer)
-        : CompanionTopics.SourceOfRequests(topic) is { } asked ? SharesRequests(asked, peer)
-        : CompanionTopics.SourceOfSchedules(topic) is not { } target
+    private bool IsAllowedBySource(Signal.TopicCarried carried, Did peer) =>
+        GroupId.SourceOf(carried.Name) is { } source ? MayReadDeadLetters(source, peer)
+        : CompanionTopics.SourceOfRequests(carried.Name) is { } asked
+            ? SharesRequests(asked, carried.SourceScope, peer)
+        : CompanionTopics.SourceOfSchedules(carried.Name) is not { } target
             || SharesSchedules(target, peer);
 
     /// <summary>
     /// Whoever gets the requests of a topic can also answer them. Anybody can write to a public
     /// topic, so only cluster members are trusted there, as in consumer groups.
     /// </summary>
-    private bool SharesRequests(TopicId topic, Did peer)
+    private bool SharesRequests(TopicId topic, TopicScope? unjoinedScope, Did peer)
     {
         if (!_carried.TryGetValue(topic, out var carried))
         {
-            return RequestScopes is not null && RequestScopes.TryGetValue(topic, out var scope)
-                && Locality.IsMember && Locality.IsWithin(scope);
+            return unjoinedScope is { } scope && Locality.IsMember && Locality.IsWithin(scope);
         }
 
         return MayRead(carried, peer)
@@ -463,7 +462,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     {
         var message = Limits.Subscribe(names.TokenOf(carried.Topic), carried.Limits);
         var isOffered = JoinsMemberTopics && TopicOffer.IsOffered(carried.Name);
-        var latest = IsOfApplication ? LatestTerms?.GetValueOrDefault(carried.Topic) : null;
+        var latest = IsOfApplication ? carried.Latest : null;
         TopicOffer? offer = isOffered ? new(carried.Name, carried.Scope) { Latest = latest } : null;
         Say(message with { Offer = offer }, names, outbox);
     }

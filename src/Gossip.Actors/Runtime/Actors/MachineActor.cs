@@ -86,7 +86,8 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         _owed.Note(signal);
         using (CpuProfile.Measure(StageOf(signal)))
         {
-            StateMachine!.Handle(signal, Node.Now, _outbox);
+            var now = Node.Now;
+            StateMachine!.Handle(AddFacts(signal, now), now, _outbox);
             foreach (var effect in _outbox.Drain())
             {
                 _owed.Note(effect);
@@ -94,6 +95,16 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
             }
         }
     }
+
+    /// <summary>
+    /// Lets the state machine learn what the rest of the node knows, directly before a step. An
+    /// override returns the signal with those facts, or passes them to <see cref="Inform"/>.
+    /// </summary>
+    protected virtual Signal AddFacts(Signal signal, ClockReading now) => signal;
+
+    /// <summary>Passes a signal that only states facts for the step that follows.</summary>
+    protected void Inform(Signal facts, ClockReading now) =>
+        StateMachine!.Handle(facts, now, _outbox);
 
     /// <summary>
     /// Performs an effect on the actor's turn, without waiting. An override performs the effects

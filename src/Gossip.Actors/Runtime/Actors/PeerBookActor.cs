@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class PeerBookActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, NodeFacts facts,
-    PeerConnections dialer, ConnectionTable connections, Func<IEnumerable<string>> discovered)
+    PeerConnections dialer, ConnectionTable connections)
     : RestartingActor(machine, node, effects)
 {
     private readonly ActorSystem _system = Context.System;
@@ -28,7 +28,8 @@ internal sealed class PeerBookActor(
         facts.Restrictions is { } restrictions ? [restrictions] : [];
 
     protected override Task<IStateMachine> CreateAsync() => Task.FromResult<IStateMachine>(
-        new PeerBook(Node.Self, Node.Options, RandomSource.NewGenerator(), [.. discovered()]));
+        new PeerBook(
+            Node.Self, Node.Options, RandomSource.NewGenerator(), [.. facts.Discovered.All]));
 
     protected override void Perform(Effect effect)
     {

@@ -18,7 +18,8 @@ internal sealed class SessionActor : MachineActor
     private readonly CarriedTopics _topics;
     private readonly ConnectionTable _connections;
     private readonly IEntryQueries _queries;
-    private readonly Func<Did, GossipMessage.PolicyOffer, Task<bool>> _joinOffered;
+    private readonly IOfferedTopics _offers;
+    private readonly NodeFacts _facts;
     private readonly TimeSpan _writeTimeout;
     private readonly FirstMessage? _first;
     private bool _isEndedByPeer;
@@ -28,12 +29,12 @@ internal sealed class SessionActor : MachineActor
     public SessionActor(
         NewSession session, FirstMessage? first, NodeContext node, EffectRunner effects,
         CarriedTopics topics, ConnectionTable connections, IEntryQueries queries,
-        Func<Did, GossipMessage.PolicyOffer, Task<bool>> joinOffered)
+        IOfferedTopics offers, NodeFacts facts)
         : base(new MachineId.Session(session.Link.Id), node, effects)
     {
         (_link, StateMachine, _first) = (session.Link, session.StateMachine, first);
         (_topics, _connections, _queries) = (topics, connections, queries);
-        _joinOffered = joinOffered;
+        (_offers, _facts) = (offers, facts);
         _direct = new(effects.Direct, Ref);
         _writeTimeout = node.Options.Times.WriteTimeout;
     }
@@ -123,6 +124,25 @@ internal sealed class SessionActor : MachineActor
         _connections.Remove(_link);
     }
 
+    protected override Signal AddFacts(Signal signal, ClockReading now) => signal switch
+    {
+        Signal.Frame frame when _facts.Stage is var stage && stage != frame.OwnStage =>
+            frame with { OwnStage = stage },
+        Signal.LivenessDue due => due with
+        {
+            IsRedialed = _link.IsRedialed,
+            PeerKeyUse = _facts.SharedKeys.Contains(_link.Peer) ? KeyUse.Shared : KeyUse.Exclusive,
+        },
+        Signal.LatestChanged changed =>
+            changed with { Terms = _facts.LatestTerms.GetValueOrDefault(changed.Topic) },
+        Signal.TopicCarried topic when _facts.LatestTerms.TryGetValue(topic.Topic, out var terms)
+            => topic with { Latest = terms },
+        Signal.TopicCarried topic when CompanionTopics.SourceOfRequests(topic.Name) is { } source
+            && _facts.RequestScopes.TryGetValue(source, out var scope) =>
+            topic with { SourceScope = scope },
+        _ => signal,
+    };
+
     protected override Stage StageOf(Signal signal) =>
         signal is Signal.Frame ? Stage.Decode : Stage.Encode;
 
@@ -191,7 +211,7 @@ internal sealed class SessionActor : MachineActor
     private async Task JoinAsync(Effect.JoinOffered offered)
     {
         var (link, sender, offer, bytes) = offered;
-        if (await _joinOffered(sender, offer).ConfigureAwait(false))
+        if (await _offers.JoinOfferedAsync(sender, offer).ConfigureAwait(false))
         {
             Effects.Router.Tell(new Signal.Received(link, sender, offer, bytes));
         }

@@ -14,6 +14,7 @@ internal sealed class TopicAdministration(
     NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics,
     TopicConditions conditions, Publisher publisher, ISigner signer, ForgottenTopics forgotten,
     IReadOnlyList<ITopicPreparation> features, Func<TopicRef, TopicOrigin, Task> startTopic)
+    : IOfferedTopics
 {
     private const int TopicsAtOnce = 256;
 

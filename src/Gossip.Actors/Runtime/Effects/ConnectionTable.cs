@@ -125,11 +125,6 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             AnswersHello = dialedAddress is null,
             HasSeatHere = connection.Place.IsHere,
             Service = connection.Place.Service,
-            OwnStage = () => facts.Stage,
-            RequestScopes = facts.RequestScopes,
-            LatestTerms = facts.LatestTerms,
-            IsPeerKeyShared = () => facts.SharedKeys.Contains(peer),
-            IsRedialed = () => link.IsRedialed,
         });
     }
 }

@@ -24,6 +24,8 @@ internal sealed class NodeFacts(IReadOnlyList<ISiblings>? siblings = null)
 
     public ContactRecord Contact { get; } = new();
 
+    public DiscoveredAddresses Discovered { get; } = new();
+
     /// <summary>Null if the node has a store of its own, and while the core is built.</summary>
     public ISiblings? Siblings => siblings is [var only] ? only : null;
 
@@ -31,7 +33,7 @@ internal sealed class NodeFacts(IReadOnlyList<ISiblings>? siblings = null)
     /// </summary>
     public ConcurrentDictionary<TopicId, TopicScope> RequestScopes { get; } = new();
 
-    /// <inheritdoc cref="Protocol.SharedTopics.LatestTerms"/>
+    /// <inheritdoc cref="Signal.TopicCarried.Latest"/>
     public ConcurrentDictionary<TopicId, LatestTerms> LatestTerms { get; } = new();
 
     /// <summary>When each topic was started in this run, and what it had delivered then.</summary>

@@ -73,15 +73,13 @@ internal sealed class TopicConditions(
 
     public required StoreAccess WaitingStore { private get; init; }
 
-    public static TopicConditions Build(
-        NodeFrame frame, IPeerExpectations peers, Func<IEnumerable<string>> discovered)
+    public static TopicConditions Build(NodeFrame frame, IPeerExpectations peers)
     {
         var (node, store) = (frame.Node, frame.Storage.Store);
         var observer = new TopicObserver(
             node, store, frame.Facts, frame.Outputs.Faults, frame.Topics, frame.Connections,
             frame.Router, peers)
         {
-            Discovered = discovered,
             Consumers = frame.Roles.Of<ITopicConsumer>(),
         };
         var conditions = new TopicConditions(

@@ -12,9 +12,6 @@ internal sealed class TopicObserver(
 {
     private readonly ExpectedPeers _expected = new(node, facts.Members);
 
-    /// <summary>The addresses that were found by other means than the options.</summary>
-    public required Func<IEnumerable<string>> Discovered { get; init; }
-
     public IReadOnlyList<ITopicConsumer> Consumers { get; init; } = [];
 
     /// <summary>Reads what is the same for all topics.</summary>
@@ -23,7 +20,7 @@ internal sealed class TopicObserver(
     public Surroundings ReadSurroundings(TimeSpan uptime, bool isEmpty)
     {
         var (options, times) = (node.Options, node.Options.Times);
-        var given = options.Bootstrap.Concat(Discovered()).ToHashSet();
+        var given = options.Bootstrap.Concat(facts.Discovered.All).ToHashSet();
         var dialed = facts.Peers.Where(peer => given.Contains(peer.Address)).ToList();
         var isStarting = uptime < times.CatchUpTimeout;
 

@@ -34,12 +34,18 @@ internal sealed class NodeCore
         _preparations = frame.Roles.Of<ITopicPreparation>();
 
         // Peers, and whether the topics have caught up with them.
+        var known = new KnownPeersFile(setup.Options.DataDirectory);
         Peers = new(
-            frame, given.PeerSources, resolvesNames: given.Transport is null, given.IsSecretNew,
-            akka.Remove);
-        var (peers, expected) = (Peers.Administration, Peers.Expectations);
-        akka.AddCluster(frame, peers);
-        Conditions = TopicConditions.Build(frame, expected, () => peers.Discovered);
+            Context, StoreAccess, Outputs.Calls, frame.Facts, Outputs.PeerHistory, Outputs.Status,
+            frame.Router, Topics, frame.Dialer, akka.Remove);
+        var expected = ExpectedPeers = new(
+            Context, Peers, frame.Facts, Outputs.PeerHistory, known, given.PeerSources.Count > 0,
+            given.IsSecretNew);
+        PeerSteps.AddTo(
+            frame, Peers, expected, known, given.PeerSources,
+            resolvesNames: given.Transport is null, given.IsSecretNew);
+        akka.AddCluster(frame, Peers);
+        Conditions = TopicConditions.Build(frame, expected);
         Tracer = new(
             Context, StoreAccess, Outputs.Faults, Outputs.History, Outputs.Purges, frame.Calls,
             frame.Router, frame.Effects.Reports, frame.Connections);
@@ -69,13 +75,12 @@ internal sealed class NodeCore
             Signer = resources.Signer,
             Connections = frame.Connections,
             Dialer = frame.Dialer,
-            KnownPeers = Peers.Known,
+            KnownPeers = known,
             Queries = Tracer,
             Damaged = damaged,
             Rollbacks = frame.Rollbacks,
             Replays = new(Context, StoreAccess, frame.Watermarks, frame.Replayed, consumers),
-            Discovered = () => peers.Discovered,
-            JoinOffered = Administration.Topics.JoinOfferedAsync,
+            Offers = Administration.Topics,
             Consumers = consumers,
             FeatureMachines = frame.Roles.Of<IFeatureMachine>(),
         });
@@ -89,7 +94,9 @@ internal sealed class NodeCore
 
     public HandlerTimeLimits HandlerTimeLimits { get; }
 
-    public PeerParts Peers { get; }
+    public PeerAdministration Peers { get; }
+
+    public PeerExpectations ExpectedPeers { get; }
 
     public TopicConditions Conditions { get; }
 
@@ -167,7 +174,7 @@ internal sealed class NodeCore
     private void AddLastSteps()
     {
         ShutdownHandover.AddTo(
-            Frame, Setup.StoreLifetime, Messaging.Publisher, Tracer, Copies, Peers.Expectations);
+            Frame, Setup.StoreLifetime, Messaging.Publisher, Tracer, Copies, ExpectedPeers);
         Lifecycle.OnStart(StartStage.Topics, StartStoredTopicsAsync);
         Actors.AddTo(Lifecycle);
         Frame.Roles.Complete();
@@ -199,7 +206,7 @@ internal sealed class NodeCore
     private async Task StartStoredTopicsAsync(CancellationToken stop)
     {
         var stored = await StoreAccess.Store.TopicsAsync(stop).ConfigureAwait(false);
-        Frame.Rollbacks.AddStored(Peers.Expectations.IsStandalone ? [] : stored);
+        Frame.Rollbacks.AddStored(ExpectedPeers.IsStandalone ? [] : stored);
         await Messaging.KeyRecovery
             .BeginAsync(Setup.Resources.HasNewKey, stored.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);

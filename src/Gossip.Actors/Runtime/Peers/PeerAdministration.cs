@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Protocol;
@@ -18,13 +17,6 @@ internal sealed class PeerAdministration(
     PeerConnections connections, Action<string> removeMember)
 {
     private const int ReasonCharactersMax = 200;
-
-    /// <summary>Addresses that were found, and by whom.</summary>
-    private readonly ConcurrentDictionary<(string Address, object Source), bool> _discovered =
-        new();
-
-    /// <summary>Addresses that were found by other means than the options.</summary>
-    public IEnumerable<string> Discovered => _discovered.Keys.Select(k => k.Address).Distinct();
 
     /// <summary>The peers that operators see, including those that are only remembered.</summary>
     public ImmutableArray<PeerView> Peers
@@ -53,7 +45,7 @@ internal sealed class PeerAdministration(
     public void Discover(string address, object? source = null, Did? holder = null)
     {
         var canonical = Canonical(address);
-        _discovered[(canonical, source ?? this)] = true;
+        facts.Discovered.Add(canonical, source ?? this);
         router.Tell(new Signal.Discovered(canonical, holder));
     }
 
@@ -62,8 +54,7 @@ internal sealed class PeerAdministration(
     public void Vanish(string address, object? source = null)
     {
         var canonical = Canonical(address);
-        if (_discovered.TryRemove((canonical, source ?? this), out _)
-            && !Discovered.Contains(canonical))
+        if (facts.Discovered.Remove(canonical, source ?? this))
         {
             router.Tell(new Signal.AddressExpired(canonical));
         }
@@ -113,10 +104,8 @@ internal sealed class PeerAdministration(
                 $"{peer} is still connected. Stop that node, and it leaves automatically.");
         }
 
-        _discovered.Keys
-            .Where(key => named.Any(p => p.Address == key.Address) && !IsConnected(key.Address))
-            .ToList().ForEach(key => _discovered.TryRemove(key, out _));
-
+        facts.Discovered.RemoveAll(
+            address => named.Any(p => p.Address == address) && !IsConnected(address));
         keys.ForEach(peerHistory.MarkRemoved);
         router.Tell(new Signal.RemovalAsked(peer));
         removeMember(peer);

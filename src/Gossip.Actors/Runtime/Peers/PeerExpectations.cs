@@ -36,7 +36,7 @@ internal sealed class PeerExpectations(
 
     public bool KnowsOrSeeksPeers =>
         HasBootstrap || DiscoversPeers || HasOccupiedSeats
-        || (_options.HasSeatlessMembers && (peers.Discovered.Any() || peers.HasPeers));
+        || (_options.HasSeatlessMembers && (facts.Discovered.All.Any() || peers.HasPeers));
 
     /// <summary>
     /// Whether the node offers its entries to peers at shutdown. One that never had or sought a

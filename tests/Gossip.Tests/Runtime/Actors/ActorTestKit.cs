@@ -56,10 +56,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Publisher = new(effects.Router, Outputs.Calls, Outputs.Status, keys, callsMax: 16, Node);
         var outside = new Outside(TestActor);
         var observer = new TopicObserver(
-            Node, Store, Outputs.Facts, Outputs.Faults, Topics, connections, effects.Router, peers)
-        {
-            Discovered = () => [],
-        };
+            Node, Store, Outputs.Facts, Outputs.Faults, Topics, connections, effects.Router, peers);
         var conditions = new TopicConditions(
             Node, Topics, Outputs.Facts, effects.Router, observer, new(Store), peers)
         {
@@ -87,7 +84,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             KnownPeers = new(options.DataDirectory),
             Queries = outside,
             Damaged = new(Warnings),
-            Discovered = () => [],
+            Offers = outside,
         };
         Trust = new(
             Node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
@@ -221,7 +218,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
     }
 
     /// <summary>Tells the test actor what the actors ask of the network and the tracer.</summary>
-    private sealed class Outside(IActorRef test) : ITransport, IEntryQueries
+    private sealed class Outside(IActorRef test) : ITransport, IEntryQueries, IOfferedTopics
     {
         public Task<IListener> ListenAsync(string address, CancellationToken stop) =>
             throw new NotSupportedException();
@@ -239,6 +236,9 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         }
 
         public void Take(Link link, long request, EntryTrace trace) => test.Tell(trace);
+
+        public Task<bool> JoinOfferedAsync(Did sender, GossipMessage.PolicyOffer offer) =>
+            Task.FromResult(false);
     }
 
     private sealed class NoPeers : IPeerExpectations

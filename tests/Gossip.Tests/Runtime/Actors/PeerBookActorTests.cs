@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Runtime;
@@ -25,10 +24,8 @@ public sealed class PeerBookActorTests : ActorTestKit
     [Fact]
     public async Task After_a_restart_it_dials_the_addresses_that_were_discovered_meanwhile()
     {
-        ImmutableArray<string> discovered = [];
-        Parts = Parts with { Discovered = () => discovered };
         await StartAsync(Id);
-        discovered = [Address];
+        Outputs.Facts.Discovered.Add(Address, this);
 
         await RestartAsync(Id);
 

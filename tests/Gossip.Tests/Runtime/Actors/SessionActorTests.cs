@@ -12,10 +12,14 @@ public sealed class SessionActorTests : ActorTestKit
 {
     /// <summary>Stands in for the session actor at the other end.</summary>
     private readonly TestProbe _remote;
+    private readonly PeerLink _link;
 
     public SessionActorTests()
-        : base(new GossipOptions { Times = new() { WriteTimeout = TimeSpan.FromSeconds(0.1) } }) =>
+        : base(new GossipOptions { Times = new() { WriteTimeout = TimeSpan.FromSeconds(0.1) } })
+    {
         _remote = CreateTestProbe();
+        _link = new(SomeLink, Peer, "peer:1", _remote, Node.Options.Sizes);
+    }
 
     [Fact]
     public void It_begins_with_a_hello_and_ends_when_its_link_is_closed()
@@ -41,6 +45,54 @@ public sealed class SessionActorTests : ActorTestKit
 
         ExpectMsg<Signal.Started>();
         Assert.Equal(News.Id, ExpectMsg<Signal.TopicCarried>().Topic);
+    }
+
+    [Fact]
+    public void Its_timer_says_whether_the_peer_has_redialed_and_shares_its_key()
+    {
+        var delay = TimeSpan.FromSeconds(7);
+        var actor = Start((signal, outbox) =>
+        {
+            if (signal is Signal.Stopping)
+            {
+                outbox.After(delay, new Signal.LivenessDue(SomeLink));
+            }
+            else if (signal is Signal.LivenessDue)
+            {
+                TestActor.Tell(signal);
+            }
+        });
+        Outputs.Facts.SharedKeys = new HashSet<Did> { Peer };
+        _link.OnRedialed();
+
+        actor.Tell(new Signal.Stopping());
+        ExpectTimer(delay).Fire();
+
+        var due = ExpectMsg<Signal.LivenessDue>();
+        Assert.Equal((true, KeyUse.Shared), (due.IsRedialed, due.PeerKeyUse));
+    }
+
+    [Fact]
+    public async Task Its_signals_have_the_facts_that_hold_when_they_are_handled()
+    {
+        var (terms, requests) =
+            (new LatestTerms(null, 1024, null), CompanionTopics.RequestsOf(News.Id));
+        await JoinAsync();
+        Outputs.Facts.LatestTerms[News.Id] = terms;
+        var actor = Start((signal, _) => TestActor.Tell(signal));
+        ExpectMsg<Signal.Started>();
+        Assert.Equal(terms, ExpectMsg<Signal.TopicCarried>().Latest);
+
+        Outputs.Facts.LatestTerms.Clear();
+        Outputs.Facts.RequestScopes[News.Id] = TopicScope.Region;
+        Outputs.Facts.Stage = CatchUpStage.Receiving;
+        actor.Tell(new Signal.LatestChanged(News.Id, terms));
+        actor.Tell(new Signal.TopicCarried(requests.Id, requests.Name));
+        actor.Tell(new Signal.Frame(SomeLink, new byte[] { 1 }));
+
+        Assert.Null(ExpectMsg<Signal.LatestChanged>().Terms);
+        Assert.Equal(TopicScope.Region, ExpectMsg<Signal.TopicCarried>().SourceScope);
+        Assert.Equal(CatchUpStage.Receiving, ExpectMsg<Signal.Frame>().OwnStage);
     }
 
     [Fact]
@@ -121,8 +173,7 @@ public sealed class SessionActorTests : ActorTestKit
 
     private IActorRef Start(Action<Signal, Outbox> handle)
     {
-        var link = new PeerLink(SomeLink, Peer, "peer:1", _remote, Node.Options.Sizes);
-        NodeActors.Supervisor.Tell(new NewSession(link, new Scripted(handle)));
+        NodeActors.Supervisor.Tell(new NewSession(_link, new Scripted(handle)));
         AwaitAssert(() => Assert.Contains(Router.All, actor => actor.Id is MachineId.Session));
         return Router.ActorOf(new MachineId.Session(SomeLink));
     }

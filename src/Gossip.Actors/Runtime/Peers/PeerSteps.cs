@@ -3,27 +3,25 @@ using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>The parts of a node that find its peers, and remember them and their clocks.</summary>
-internal sealed class PeerParts
+/// <summary>
+/// Registers the steps with which a node begins to accept and look for peers, and the jobs that
+/// remember them and their clocks.
+/// </summary>
+internal static class PeerSteps
 {
     /// <param name="frame">The node's frame.</param>
+    /// <param name="peers">It gets the addresses that are found.</param>
+    /// <param name="expected">Whether a peer is likely to confirm the clock.</param>
+    /// <param name="known">The stop waits until it is saved.</param>
     /// <param name="sources">The application's sources of addresses.</param>
     /// <param name="resolvesNames">Whether bootstrap addresses are those of a network.</param>
     /// <param name="isSecretNew">Whether the command has just created the member secret.</param>
-    /// <param name="removeMember">Removes a member from the Akka cluster.</param>
-    public PeerParts(
-        NodeFrame frame, IReadOnlyList<IPeerSource> sources, bool resolvesNames, bool isSecretNew,
-        Action<string> removeMember)
+    public static void AddTo(
+        NodeFrame frame, PeerAdministration peers, PeerExpectations expected, KnownPeersFile known,
+        IReadOnlyList<IPeerSource> sources, bool resolvesNames, bool isSecretNew)
     {
         var (node, outputs, lifecycle) = (frame.Node, frame.Outputs, frame.Lifecycle);
-        Known = new(node.Options.DataDirectory);
-        Administration = new(
-            node, frame.Storage, outputs.Calls, frame.Facts, outputs.PeerHistory, outputs.Status,
-            frame.Router, frame.Topics, frame.Dialer, removeMember);
-        Expectations = new(
-            node, Administration, frame.Facts, outputs.PeerHistory, Known, sources.Count > 0,
-            isSecretNew);
-        var history = new PeerHistoryUpkeep(node, outputs.PeerHistory, Administration.FindInvited);
+        var history = new PeerHistoryUpkeep(node, outputs.PeerHistory, peers.FindInvited);
         var clock = new ClockUpkeep(
             node, new(frame.Storage.Features.Database, node.Options.DataDirectory));
         var gate = frame.Dialer.Owner = new PeerGate(
@@ -39,11 +37,11 @@ internal sealed class PeerParts
         lifecycle.OnStart(StartStage.Peers, AcceptAndFindPeers);
         lifecycle.OnStop(StopStage.Save, stop => stop.WaitAsync(clock.Ended));
         lifecycle.OnStop(
-            StopStage.Close, _ => Task.WhenAll(Known.Saved, history.Ended).IgnoreFailureAsync());
+            StopStage.Close, _ => Task.WhenAll(known.Saved, history.Ended).IgnoreFailureAsync());
 
         void AwaitClockWitness()
         {
-            if (Expectations.ExpectsClockWitness && frame.Facts.Siblings?.ConfirmsClock != true)
+            if (expected.ExpectsClockWitness && frame.Facts.Siblings?.ConfirmsClock != true)
             {
                 node.Clock.AwaitWitness(node.Options.Times.CatchUpTimeout);
             }
@@ -56,20 +54,13 @@ internal sealed class PeerParts
             frame.Facts.Contact.Start(node.Now.Elapsed);
             frame.Dialer.Accept();
             var names = resolvesNames ? BootstrapNames.WantedBy(node) : [];
-            Administration.FindPeers(sources.Concat(names), frame.Jobs);
+            peers.FindPeers(sources.Concat(names), frame.Jobs);
             if (node.Options.Discovery.Multicast == MulticastMode.On)
             {
                 var screen = new LanScreen(
                     node.Options, frame.Dialer.Membership, gate, isSecretNew, node.Logger);
-                Administration.FindPeers(
-                    [new LanPeers(node.Options, screen, node.Time)], frame.Jobs);
+                peers.FindPeers([new LanPeers(node.Options, screen, node.Time)], frame.Jobs);
             }
         }
     }
-
-    public KnownPeersFile Known { get; }
-
-    public PeerAdministration Administration { get; }
-
-    public PeerExpectations Expectations { get; }
 }
