@@ -74,8 +74,8 @@ public sealed record GossipDependencies
     { get; init; } = BuiltInTransport.Create;
 
     /// <summary>Secures links through the database. A simulated node has no TLS.</summary>
-    internal Func<GossipOptions, P256Signer, TimeProvider, ILinkSecurity> CreateLinkSecurity
-    { get; init; } = (options, keys, time) => new LinkTls(keys, options.TlsVersion, time);
+    internal Func<GossipOptions, P256Signer, TimeProvider, ITunnelSecurity> CreateTunnelSecurity
+    { get; init; } = (options, keys, time) => new TunnelTls(keys, options.TlsVersion, time);
 
     /// <summary>The default of <see cref="GossipOptions.ApplicationName"/>, if there is a host.
     /// </summary>

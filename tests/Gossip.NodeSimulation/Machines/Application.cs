@@ -110,7 +110,7 @@ internal static class Application
             CreateSeatRegistry = user => instance.Machine.Database!.Connect(instance, user),
             CreateTransport = (options, key, times, time) =>
                 new SimulatedTransport(world.Network, key.Self, times, options.Sizes, time),
-            CreateLinkSecurity = (_, key, _) => new SimulatedTls(key.Self),
+            CreateTunnelSecurity = (_, key, _) => new SimulatedTls(key.Self),
         });
         foreach (var feature in world.FeaturesOf(instance.Machine))
         {

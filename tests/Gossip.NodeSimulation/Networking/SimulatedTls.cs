@@ -8,7 +8,7 @@ namespace Gossip.NodeSimulation;
 /// In place of TLS, the two sides state their DIDs, which also needs both directions and both
 /// processes to work.
 /// </summary>
-internal sealed class SimulatedTls(Did self) : ILinkSecurity
+internal sealed class SimulatedTls(Did self) : ITunnelSecurity
 {
     private readonly byte[] _self = Encoding.ASCII.GetBytes(self.ToString());
 

@@ -41,7 +41,7 @@ public sealed class LinkTransportTests(PostgresServer server)
     {
         await using var listener = await Create(_other).ListenAsync("any:0", default);
         var channel = PostgresPacketChannel.NameOf(
-            LinkAddress.TryParse(listener.Address)!.Value, Secret);
+            TunnelAddress.TryParse(listener.Address)!.Value, Secret);
         await PostgresServer.QueryAsync(server.DefaultDatabase, "CREATE ROLE stranger LOGIN");
         await using var stranger =
             new NpgsqlConnection($"{server.DefaultDatabase};Username=stranger;Pooling=false");
@@ -60,7 +60,7 @@ public sealed class LinkTransportTests(PostgresServer server)
 
         var random = new Random(1);
         var forged = Enumerable.Range(0, 3000).Select(_ => Convert.ToBase64String(
-            new LinkPacket((LinkPacketKind)random.Next(6), random.Next(), random.Next(300))
+            new TunnelPacket((TunnelPacketKind)random.Next(6), random.Next(), random.Next(300))
             {
                 Number = random.Next(2),
                 Data = random.GetItems<byte>([0, 22, 255], random.Next(100)),
@@ -85,7 +85,7 @@ public sealed class LinkTransportTests(PostgresServer server)
     public async Task A_lost_listening_connection_breaks_both_ends_of_its_links()
     {
         await using var listener = await Create(_other).ListenAsync("any:0", default);
-        var instance = LinkAddress.TryParse(listener.Address)!.Value;
+        var instance = TunnelAddress.TryParse(listener.Address)!.Value;
         await using var dialer = await Create(_one).DialAsync(listener.Address, default);
         await using var accepted = await listener.AcceptAsync(default);
 
@@ -123,15 +123,15 @@ public sealed class LinkTransportTests(PostgresServer server)
             () => "The frozen listener is still connected.");
     }
 
-    private LinkTransport Create(P256Signer keys) =>
+    private TunnelTransport Create(P256Signer keys) =>
         Create(keys, RigDefaults.Times, new GossipLimitOptions());
 
-    private LinkTransport Create(
+    private TunnelTransport Create(
         P256Signer keys, GossipTimeoutOptions times, GossipLimitOptions sizes)
     {
         var instance = Interlocked.Increment(ref _lastInstance);
         var database = new SharedDatabase(new(new(server.DefaultDatabase)), instance);
-        var security = new LinkTls(keys, TlsVersion.Tls13, TimeProvider.System);
+        var security = new TunnelTls(keys, TlsVersion.Tls13, TimeProvider.System);
         return new(instance, OpenAsync, security, times, sizes, TimeProvider.System);
 
         async Task<IPacketChannel> OpenAsync(Action<byte[]> received)

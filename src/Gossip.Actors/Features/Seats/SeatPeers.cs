@@ -10,20 +10,20 @@ namespace Gossip.Actors.Runtime;
 /// frozen ones, and disconnects an instance that has lost its seat.
 /// </summary>
 internal sealed class SeatPeers(
-    NodeContext node, PeerAdministration peers, PeerConnections connections, SeatLinks? links)
+    NodeContext node, PeerAdministration peers, PeerConnections connections, SeatTunnels? tunnels)
 {
     private HashSet<string> _dialed = [];
     private HashSet<(long Seat, long Occupant)> _forgotten = [];
     private HashSet<SeatClaim> _named = [];
 
-    /// <summary>When the database last failed, which also keeps its links from opening.</summary>
+    /// <summary>When the database last failed, which also keeps its tunnels from opening.</summary>
     private TimeSpan _outageAt;
 
     private string OwnAddress =>
         node.Self.ListenAddress is { Length: > 0 } address ? address : "not listening";
 
-    /// <summary>Null if the link through the database is turned off.</summary>
-    public SeatLinks? Links => links;
+    /// <summary>Null if the tunnel through the database is turned off.</summary>
+    public SeatTunnels? Tunnels => tunnels;
 
     public async Task FollowAsync(SeatView view)
     {
@@ -32,9 +32,9 @@ internal sealed class SeatPeers(
         // A dead peer takes a second to close, after which the view may be wrong about the next.
         await Task.WhenAll(
                 connections.CloseSupersededAsync(view.List),
-                links?.CloseDeadAsync(view) ?? Task.CompletedTask)
+                tunnels?.CloseDeadAsync(view) ?? Task.CompletedTask)
             .ConfigureAwait(false);
-        var routes = links?.Follow(view) ?? [];
+        var routes = tunnels?.Follow(view) ?? [];
         DialOccupied(view, routes);
         NameHolders(view, routes);
         ForgetAway(view);

@@ -46,8 +46,8 @@ internal sealed class SeatUpkeep(
         {
             Import = others.Import,
         };
-        var links = transport is null ? null : new SeatLinks(node, transport, dialer);
-        var peers = new SeatPeers(node, administration, dialer, links);
+        var tunnels = transport is null ? null : new SeatTunnels(node, transport, dialer);
+        var peers = new SeatPeers(node, administration, dialer, tunnels);
         var services = new OtherServices(node, others, facts, all, frame.Outputs.PeerProblems);
         var seats = new SeatUpkeep(node, frame.Problems, watch, peers, topics, others, services)
         {
@@ -108,14 +108,14 @@ internal sealed class SeatUpkeep(
             NextChange = () => others.NextView,
         });
         jobs.Start(services.Job);
-        if (peers.Links is { } links)
+        if (peers.Tunnels is { } tunnels)
         {
             jobs.Start(new(
                 "seat-routes", "The node cannot try the direct routes to the other instances",
-                late => links.MoveToDirectRoutesAsync(watch.View, late))
+                late => tunnels.MoveToDirectRoutesAsync(watch.View, late))
             {
-                FirstDelay = SeatLinks.DirectRetryInterval,
-                Interval = SeatLinks.DirectRetryInterval,
+                FirstDelay = SeatTunnels.DirectRetryInterval,
+                Interval = SeatTunnels.DirectRetryInterval,
             });
         }
 

@@ -70,12 +70,12 @@ internal sealed class NodeResources : IAsyncDisposable
     /// <summary>The transport with all routes to peers.</summary>
     public ITransport DialingTransport => SeatTransport ?? Transport;
 
-    private IListener? LinkListener { get; init; }
+    private IListener? TunnelListener { get; init; }
 
     /// <summary>Returns a listener for all routes from peers; null if there is none.</summary>
-    public IListener? JoinListeners() => Listener is not null && LinkListener is not null
-        ? new JoinedListener(Listener, LinkListener)
-        : Listener ?? LinkListener;
+    public IListener? JoinListeners() => Listener is not null && TunnelListener is not null
+        ? new JoinedListener(Listener, TunnelListener)
+        : Listener ?? TunnelListener;
 
     /// <exception cref="GossipException">directory-…, key-…, store-…, address-…: with what to do.
     /// </exception>
@@ -208,7 +208,7 @@ internal sealed class NodeResources : IAsyncDisposable
         }
 
         await CloseAsync(Listener).ConfigureAwait(false);
-        await CloseAsync(LinkListener).ConfigureAwait(false);
+        await CloseAsync(TunnelListener).ConfigureAwait(false);
         if (_ownsStore)
         {
             await Store.DisposeAsync().ConfigureAwait(false);
@@ -244,14 +244,14 @@ internal sealed class NodeResources : IAsyncDisposable
                         .ConfigureAwait(false)
                 : await ListenAsync(transport, address, null, isOwn, time, stop)
                     .ConfigureAwait(false);
-            var links = !options.DatabaseLink ? null : new LinkTransport(
+            var tunnels = !options.DatabaseLink ? null : new TunnelTransport(
                 lease.Own.Occupant, lease.Registry.OpenChannelAsync,
-                parts.CreateLinkSecurity(options, lease.Signer, time), TimesOf(options),
+                parts.CreateTunnelSecurity(options, lease.Signer, time), TimesOf(options),
                 options.Sizes, time);
             return new(directory, lease.Signer, null, store, true, transport, listener)
             {
-                SeatTransport = links is null ? null : new(transport, links, time),
-                LinkListener = links?.Listen(),
+                SeatTransport = tunnels is null ? null : new(transport, tunnels, time),
+                TunnelListener = tunnels?.Listen(),
                 Lease = lease,
                 HasNewKey = lease.IsNew,
             };

@@ -11,7 +11,7 @@ namespace Gossip.Actors.Transport;
 /// The transport of an instance in a seat. It dials another seat directly, and through the database
 /// if neither side gets through soon. All other addresses are only dialed directly.
 /// </summary>
-internal sealed class SeatTransport(ITransport direct, LinkTransport links, TimeProvider time)
+internal sealed class SeatTransport(ITransport direct, TunnelTransport tunnels, TimeProvider time)
     : ITransport, ITunnelingTransport
 {
     /// <summary>The peer sees this instance's seat within a second, and then dials it.</summary>
@@ -26,10 +26,10 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
     private ImmutableDictionary<string, Seat> _routes = [];
     private PeerConnections? _connections;
 
-    public LinkTransport Links => links;
+    public TunnelTransport Tunnels => tunnels;
 
     public IEnumerable<KeyValuePair<string, long>> Counters =>
-        direct.Counters.Concat(links.Counters);
+        direct.Counters.Concat(tunnels.Counters);
 
     public Task<IListener> ListenAsync(string address, CancellationToken stop) =>
         direct.ListenAsync(address, stop);
@@ -45,7 +45,7 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
     public void Follow(ImmutableDictionary<string, Seat> routes, PeerConnections connections) =>
         (_connections, _routes) = (connections, routes);
 
-    public bool IsTunnel(string address) => LinkAddress.TryParse(address) is not null;
+    public bool IsTunnel(string address) => TunnelAddress.TryParse(address) is not null;
 
     // Akka.Remote often dials a connection of its own in order to answer on a new one.
     public string? FindDetour(Akka.Actor.Address node) => _routes.FirstOrDefault(route =>
@@ -55,7 +55,7 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
 
     /// <summary>
     /// Returns whether a seat's instance answers at its own address, and soon enough. A slower
-    /// route would lose against a new link after each move.
+    /// route would lose against a new tunnel after each move.
     /// </summary>
     public async Task<bool> CanDialDirectlyAsync(Seat seat, CancellationToken stop)
     {
@@ -101,9 +101,9 @@ internal sealed class SeatTransport(ITransport direct, LinkTransport links, Time
             return await dial.ConfigureAwait(false);
         }
 
-        var link = links.DialAsync(LinkAddress.Of(seat.Occupant), stop);
-        var first = await Task.WhenAny(dial, link).ConfigureAwait(false);
-        var second = first == dial ? link : dial;
+        var tunnel = tunnels.DialAsync(TunnelAddress.Of(seat.Occupant), stop);
+        var first = await Task.WhenAny(dial, tunnel).ConfigureAwait(false);
+        var second = first == dial ? tunnel : dial;
         if (first.IsCompletedSuccessfully)
         {
             _ = DiscardAsync(second);

@@ -9,19 +9,19 @@ public sealed class ReleasedLinkFormatTests() : ReleasedFormat("links")
     private protected override Task<RecordedMessage[]> WriteSamplesAsync() =>
         Task.FromResult<RecordedMessage[]>(
         [
-            .. from kind in Enum.GetValues<LinkPacketKind>()
-               let packet = new LinkPacket(kind, Sender: -2, Link: 300)
+            .. from kind in Enum.GetValues<TunnelPacketKind>()
+               let packet = new TunnelPacket(kind, Sender: -2, Tunnel: 300)
                {
                    Number = 17,
                    Consumed = 70_000,
-                   Data = kind == LinkPacketKind.Data ? "apple"u8.ToArray() : [],
+                   Data = kind == TunnelPacketKind.Data ? "apple"u8.ToArray() : [],
                }
                select RecordedMessage.Of(packet.Encode()) with { Name = $"{kind}" },
         ]);
 
     private protected override Task<RecordedMessage> ReadAndRewriteAsync(RecordedMessage recorded)
     {
-        var packet = Assert.NotNull(LinkPacket.Decode(recorded.GetData()));
+        var packet = Assert.NotNull(TunnelPacket.Decode(recorded.GetData()));
         return Task.FromResult(RecordedMessage.Of(packet.Encode()));
     }
 }

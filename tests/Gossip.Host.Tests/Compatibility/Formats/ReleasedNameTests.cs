@@ -97,7 +97,7 @@ public sealed partial class ReleasedNameTests
             $"error of a changed session: {SeatSchema.SessionChanged}",
             $"connection of an instance: {SharedDatabase.SessionNameOf(-2)}",
             $"channel of a link: {PostgresPacketChannel.NameOf(-2, [1, 2, 3])}",
-            $"address of a link: {LinkAddress.Of(-2)}",
+            $"address of a link: {TunnelAddress.Of(-2)}",
             $"escaped text: {Uri.EscapeDataString(PostgresText.Escape("a\0b\uffffc"))}",
             .. ListNotes().Select(note => $"note of an application: {note}"),
             $"occurrence: id {occurrence.MessageId}, partition key {occurrence.PartitionKey}",

@@ -3,8 +3,8 @@ using Gossip.Actors.Keys;
 
 namespace Gossip.Actors.Transport;
 
-/// <summary>Makes both ends of a link through the database prove their keys.</summary>
-internal interface ILinkSecurity
+/// <summary>Makes both ends of a tunnel through the database prove their keys.</summary>
+internal interface ITunnelSecurity
 {
     /// <summary>Takes over the stream, and disposes of it after a failure.</summary>
     /// <exception cref="TransportException">The peer is not a Gossip node.</exception>
@@ -14,8 +14,8 @@ internal interface ILinkSecurity
 
 /// <summary>The TLS of every other connection, because any role can listen on any channel.
 /// </summary>
-internal sealed class LinkTls(P256Signer keys, TlsVersion version, TimeProvider time)
-    : ILinkSecurity
+internal sealed class TunnelTls(P256Signer keys, TlsVersion version, TimeProvider time)
+    : ITunnelSecurity
 {
     /// <summary>Most instances never need it.</summary>
     private readonly Lazy<Task<SslStreamCertificateContext>> _own =

@@ -7,9 +7,9 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Tells the <see cref="SeatTransport"/> which seats it may dial through the database, and ends
-/// those links when they are dead or no longer needed.
+/// those tunnels when they are dead or no longer needed.
 /// </summary>
-internal sealed class SeatLinks(
+internal sealed class SeatTunnels(
     NodeContext node, SeatTransport transport, PeerConnections connections)
 {
     /// <summary>Each attempt can cost both instances a handshake.</summary>
@@ -25,7 +25,7 @@ internal sealed class SeatLinks(
             .ToList();
         var routes = FindRoutes(running, view.Own);
         transport.Follow(routes, connections);
-        transport.Links.KeepOpen(isNeeded: !running.TrueForAll(connections.ReachDirectly));
+        transport.Tunnels.KeepOpen(isNeeded: !running.TrueForAll(connections.ReachDirectly));
         LogOnce(view);
         return routes;
     }
@@ -33,14 +33,14 @@ internal sealed class SeatLinks(
     /// <summary>No reset arrives from a process that has ended, but its lock ends with it.
     /// </summary>
     public Task CloseDeadAsync(SeatView view) => Task.WhenAll(
-        from seat in FindLinked(view)
+        from seat in FindTunneled(view)
         where !seat.IsLocked || seat.IsReleased
         select connections.CloseTunnelsAsync(seat.Did, "its instance has left the database"));
 
-    /// <summary>Closes the links to seats that answer directly, so that they are dialed again.
+    /// <summary>Closes the tunnels to seats that answer directly, so that they are dialed again.
     /// </summary>
     public Task MoveToDirectRoutesAsync(SeatView view, CancellationToken stop) =>
-        Task.WhenAll(FindLinked(view).ToList().Select(async seat =>
+        Task.WhenAll(FindTunneled(view).ToList().Select(async seat =>
         {
             if (await transport.CanDialDirectlyAsync(seat, stop).ConfigureAwait(false))
             {
@@ -49,7 +49,7 @@ internal sealed class SeatLinks(
             }
         }));
 
-    private IEnumerable<Seat> FindLinked(SeatView view) =>
+    private IEnumerable<Seat> FindTunneled(SeatView view) =>
         view.List.Seats.Where(seat => connections.HasTunnel(seat.Did));
 
     /// <summary>
@@ -67,12 +67,12 @@ internal sealed class SeatLinks(
             .DistinctBy(seat => seat.Occupant)
             .ToImmutableDictionary(seat => seat.Listens && uses[seat.Address] == 1
                 ? seat.Address
-                : LinkAddress.Of(seat.Occupant));
+                : TunnelAddress.Of(seat.Occupant));
     }
 
     private void LogOnce(SeatView view)
     {
-        if (!_isLogged && FindLinked(view).FirstOrDefault() is { } seat)
+        if (!_isLogged && FindTunneled(view).FirstOrDefault() is { } seat)
         {
             _isLogged = true;
             node.Logger.SeatLinked(seat.Id);

@@ -4,26 +4,26 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Transport;
 
 /// <summary>The values are part of the protocol between releases.</summary>
-internal enum LinkPacketKind : byte
+internal enum TunnelPacketKind : byte
 {
-    /// <summary>Asks for a link. It is repeated, because the peer may not listen yet.</summary>
+    /// <summary>Asks for a tunnel. It is repeated, because the peer may not listen yet.</summary>
     Open = 1,
 
-    /// <summary>Has the next bytes. An empty one accepts a link, or only grants room.</summary>
+    /// <summary>Has the next bytes. An empty one accepts a tunnel, or only grants room.</summary>
     Data = 2,
 
     /// <summary>The sender writes nothing more.</summary>
     End = 3,
 
-    /// <summary>The sender has no such link.</summary>
+    /// <summary>The sender has no such tunnel.</summary>
     Reset = 4,
 }
 
-/// <summary>One packet of a link through the database. Unknown kinds are ignored.</summary>
+/// <summary>One packet of a tunnel through the database. Unknown kinds are ignored.</summary>
 /// <param name="Kind">What it means.</param>
 /// <param name="Sender">The instance to which answers go. Only TLS proves who that is.</param>
-/// <param name="Link">The random id that the dialing side gave to the link.</param>
-internal readonly record struct LinkPacket(LinkPacketKind Kind, long Sender, long Link)
+/// <param name="Tunnel">The random id that the dialing side gave to the tunnel.</param>
+internal readonly record struct TunnelPacket(TunnelPacketKind Kind, long Sender, long Tunnel)
 {
     public const int DataBytesMax = IPacketChannel.PacketBytesMax - HeaderBytes;
 
@@ -47,9 +47,9 @@ internal readonly record struct LinkPacket(LinkPacketKind Kind, long Sender, lon
     public static int CostOf(int dataBytes) => dataBytes == 0 ? 0 : dataBytes + (2 * HeaderBytes);
 
     /// <summary>Returns null for bytes that are no packet.</summary>
-    public static LinkPacket? Decode(byte[] bytes) => bytes.Length < HeaderBytes
+    public static TunnelPacket? Decode(byte[] bytes) => bytes.Length < HeaderBytes
         ? null
-        : new((LinkPacketKind)bytes[0], ReadField(bytes, 0), ReadField(bytes, 1))
+        : new((TunnelPacketKind)bytes[0], ReadField(bytes, 0), ReadField(bytes, 1))
         {
             Number = ReadField(bytes, 2),
             Consumed = ReadField(bytes, 3),
@@ -60,7 +60,7 @@ internal readonly record struct LinkPacket(LinkPacketKind Kind, long Sender, lon
     {
         var bytes = new byte[HeaderBytes + Data.Length];
         bytes[0] = (byte)Kind;
-        ReadOnlySpan<long> fields = [Sender, Link, Number, Consumed];
+        ReadOnlySpan<long> fields = [Sender, Tunnel, Number, Consumed];
         for (var index = 0; index < fields.Length; index++)
         {
             BinaryPrimitives.WriteInt64LittleEndian(FieldOf(bytes, index), fields[index]);

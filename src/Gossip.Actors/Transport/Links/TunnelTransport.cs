@@ -5,10 +5,10 @@ namespace Gossip.Actors.Transport;
 
 /// <summary>
 /// Connects instances through their shared database. An instance has one address, which
-/// <see cref="LinkAddress"/> derives from its id. Thread-safe.
+/// <see cref="TunnelAddress"/> derives from its id. Thread-safe.
 /// </summary>
-internal sealed class LinkTransport(
-    long instance, PacketChannelOpener openChannel, ILinkSecurity security,
+internal sealed class TunnelTransport(
+    long instance, PacketChannelOpener openChannel, ITunnelSecurity security,
     GossipTimeoutOptions times, GossipLimitOptions sizes, TimeProvider time) : ITransport
 {
     /// <summary>The peer begins to listen within a second of seeing this instance's seat.</summary>
@@ -20,7 +20,7 @@ internal sealed class LinkTransport(
     private const int HandshakesMax = 64;
 
     private readonly Lock _gate = new();
-    private LinkExchange? _exchange;
+    private TunnelExchange? _exchange;
     private Listener? _listener;
     private int _handshakes;
     private long _refused;
@@ -40,7 +40,7 @@ internal sealed class LinkTransport(
     /// <summary>As above, but nothing arrives until <see cref="KeepOpen"/> or a dial.</summary>
     public IListener Listen()
     {
-        var listener = new Listener(this, LinkAddress.Of(instance));
+        var listener = new Listener(this, TunnelAddress.Of(instance));
         return Interlocked.CompareExchange(ref _listener, listener, null) is null
             ? listener
             : throw new TransportException($"The address {listener.Address} is in use.");
@@ -48,7 +48,8 @@ internal sealed class LinkTransport(
 
     /// <summary>
     /// Opens the channel if a peer may need it, also again after a failure. Otherwise it closes the
-    /// channel once it has no links, because each listener costs the server's other notifications.
+    /// channel once it has no tunnels, because each listener costs the server's other
+    /// notifications.
     /// </summary>
     public void KeepOpen(bool isNeeded)
     {
@@ -58,7 +59,7 @@ internal sealed class LinkTransport(
             {
                 Open();
             }
-            else if (_exchange is { HasLinks: false })
+            else if (_exchange is { HasTunnels: false })
             {
                 Close();
             }
@@ -67,19 +68,19 @@ internal sealed class LinkTransport(
 
     public async Task<IConnection> DialAsync(string address, CancellationToken stop)
     {
-        var peer = LinkAddress.TryParse(address)
+        var peer = TunnelAddress.TryParse(address)
             ?? throw new TransportException($"'{address}' is not the address of an instance.");
         stop.ThrowIfCancellationRequested();
         var exchange = Open();
-        var link = exchange.Add(peer, (long)RandomSource.NextNumber());
+        var tunnel = exchange.Add(peer, (long)RandomSource.NextNumber());
         try
         {
-            await RequestAsync(exchange, link, address, stop).ConfigureAwait(false);
-            return await HandshakeAsync(link, isDialing: true, stop).ConfigureAwait(false);
+            await RequestAsync(exchange, tunnel, address, stop).ConfigureAwait(false);
+            return await HandshakeAsync(tunnel, isDialing: true, stop).ConfigureAwait(false);
         }
         catch (Exception)
         {
-            await link.DisposeAsync().ConfigureAwait(false);
+            await tunnel.DisposeAsync().ConfigureAwait(false);
             if (Volatile.Read(ref _listener) is null)
             {
                 // The node may have stopped before this dial opened the channel again.
@@ -90,7 +91,7 @@ internal sealed class LinkTransport(
         }
     }
 
-    private LinkExchange Open()
+    private TunnelExchange Open()
     {
         lock (_gate)
         {
@@ -114,7 +115,7 @@ internal sealed class LinkTransport(
     }
 
     private async Task RequestAsync(
-        LinkExchange exchange, LinkStream link, string address, CancellationToken stop)
+        TunnelExchange exchange, TunnelStream tunnel, string address, CancellationToken stop)
     {
         // A database that hangs must not keep the caller from trying the direct route again.
         await exchange.Opened.WaitAsync(AnswerWaitMax, time, stop)
@@ -122,21 +123,21 @@ internal sealed class LinkTransport(
         stop.ThrowIfCancellationRequested();
         if (!exchange.Opened.IsCompleted)
         {
-            link.Break("the database does not answer", tellsPeer: false);
+            tunnel.Break("the database does not answer", tellsPeer: false);
         }
 
         for (var waited = TimeSpan.Zero;
-            waited < AnswerWaitMax && !link.Answered.IsCompleted;
+            waited < AnswerWaitMax && !tunnel.Answered.IsCompleted;
             waited += OpenInterval)
         {
-            exchange.Send(link.Peer, new(LinkPacketKind.Open, instance, link.Id));
-            await link.Answered.WaitAsync(OpenInterval, time, stop)
+            exchange.Send(tunnel.Peer, new(TunnelPacketKind.Open, instance, tunnel.Id));
+            await tunnel.Answered.WaitAsync(OpenInterval, time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.ThrowIfCancellationRequested();
         }
 
-        var failure = link.Answered.IsCompleted
-            ? link.Failure
+        var failure = tunnel.Answered.IsCompleted
+            ? tunnel.Failure
             : "it does not answer. It may have database-link turned off";
         if (failure is not null)
         {
@@ -146,15 +147,16 @@ internal sealed class LinkTransport(
     }
 
     private async Task<IConnection> HandshakeAsync(
-        LinkStream link, bool isDialing, CancellationToken stop)
+        TunnelStream tunnel, bool isDialing, CancellationToken stop)
     {
         using var late = new CancellationTokenSource(times.HandshakeTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
-        var remote = LinkAddress.Of(link.Peer);
+        var remote = TunnelAddress.Of(tunnel.Peer);
         try
         {
             var secured = await security
-                .HandshakeAsync(new(link, link.EndWritingAsync), remote, isDialing, either.Token)
+                .HandshakeAsync(
+                    new(tunnel, tunnel.EndWritingAsync), remote, isDialing, either.Token)
                 .ConfigureAwait(false);
             return new FramedConnection(secured, times, sizes, time);
         }
@@ -166,7 +168,7 @@ internal sealed class LinkTransport(
     }
 
     /// <summary>One thread at a time calls it.</summary>
-    private bool TryAccept(LinkStream link)
+    private bool TryAccept(TunnelStream tunnel)
     {
         if (Volatile.Read(ref _listener) is not { } listener
             || Volatile.Read(ref _handshakes) >= HandshakesMax)
@@ -176,17 +178,17 @@ internal sealed class LinkTransport(
         }
 
         Interlocked.Increment(ref _handshakes);
-        link.Accept();
-        _ = AdmitAsync(link, listener.Ready);
+        tunnel.Accept();
+        _ = AdmitAsync(tunnel, listener.Ready);
         return true;
     }
 
-    private async Task AdmitAsync(LinkStream link, AcceptQueue ready)
+    private async Task AdmitAsync(TunnelStream tunnel, AcceptQueue ready)
     {
         try
         {
             var connection =
-                await HandshakeAsync(link, isDialing: false, default).ConfigureAwait(false);
+                await HandshakeAsync(tunnel, isDialing: false, default).ConfigureAwait(false);
             if (!ready.TryAdd(connection))
             {
                 await connection.DisposeAsync().ConfigureAwait(false);
@@ -196,7 +198,7 @@ internal sealed class LinkTransport(
         {
             // It is not a Gossip node, is too slow, or this node stops.
             Interlocked.Increment(ref _refused);
-            await link.DisposeAsync().ConfigureAwait(false);
+            await tunnel.DisposeAsync().ConfigureAwait(false);
         }
         finally
         {
@@ -204,7 +206,7 @@ internal sealed class LinkTransport(
         }
     }
 
-    private sealed class Listener(LinkTransport transport, string address) : IListener
+    private sealed class Listener(TunnelTransport transport, string address) : IListener
     {
         public AcceptQueue Ready { get; } = new(HandshakesMax);
 

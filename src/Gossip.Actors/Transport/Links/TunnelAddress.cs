@@ -2,9 +2,9 @@ using System.Globalization;
 
 namespace Gossip.Actors.Transport;
 
-/// <summary>The addresses of instances on links through the database. They are never resolved.
+/// <summary>The addresses of instances on tunnels through the database. They are never resolved.
 /// </summary>
-internal static class LinkAddress
+internal static class TunnelAddress
 {
     /// <summary>An address needs a port, which means nothing here.</summary>
     private const string Suffix = ".database:1";

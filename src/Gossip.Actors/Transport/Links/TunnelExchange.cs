@@ -5,24 +5,24 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Transport;
 
 /// <summary>
-/// Runs all links of an instance over one <see cref="IPacketChannel"/>, and breaks them when that
+/// Runs all tunnels of an instance over one <see cref="IPacketChannel"/>, and breaks them when that
 /// fails. Thread-safe.
 /// </summary>
 /// <param name="instance">The id of this instance.</param>
-/// <param name="tryAccept">Takes over a link that a peer has asked for, or refuses it.</param>
-internal sealed class LinkExchange(long instance, Predicate<LinkStream> tryAccept) : IDisposable
+/// <param name="tryAccept">Takes over a tunnel that a peer has asked for, or refuses it.</param>
+internal sealed class TunnelExchange(long instance, Predicate<TunnelStream> tryAccept) : IDisposable
 {
-    /// <summary>Two links for each of a hundred instances. Each can hold one window.</summary>
-    private const int LinksMax = 256;
+    /// <summary>Two tunnels for each of a hundred instances. Each can hold one window.</summary>
+    private const int TunnelsMax = 256;
 
     /// <summary>About 250 KB, which keeps the server's lock for notifications briefly.</summary>
     private const int BatchPacketsMax = 32;
 
-    /// <summary>Answers to packets of unknown links have no window, so their queue is limited.
+    /// <summary>Answers to packets of unknown tunnels have no window, so their queue is limited.
     /// </summary>
     private const int WaitingForResetMax = 1024;
 
-    private readonly ConcurrentDictionary<long, LinkStream> _links = new();
+    private readonly ConcurrentDictionary<long, TunnelStream> _tunnels = new();
     private readonly Channel<AddressedPacket> _output = Channel.CreateUnbounded<AddressedPacket>();
     private volatile string? _failure;
 
@@ -31,34 +31,34 @@ internal sealed class LinkExchange(long instance, Predicate<LinkStream> tryAccep
     /// <summary>Why it can no longer be used.</summary>
     public string? Failure => _failure;
 
-    public bool HasLinks => !_links.IsEmpty;
+    public bool HasTunnels => !_tunnels.IsEmpty;
 
     /// <summary>Never fails. Completes when the channel is open, or has a failure.</summary>
     public Task Opened { get; private set; } = Task.CompletedTask;
 
     public void Start(PacketChannelOpener open) => Opened = OpenAsync(open);
 
-    /// <summary>Adds the dialing end of a link.</summary>
-    public LinkStream Add(long peer, long id)
+    /// <summary>Adds the dialing end of a tunnel.</summary>
+    public TunnelStream Add(long peer, long id)
     {
-        var link = _links[id] = new(this, peer, id);
+        var tunnel = _tunnels[id] = new(this, peer, id);
         if (_failure is { } reason)
         {
-            link.Break(reason, tellsPeer: false);
+            tunnel.Break(reason, tellsPeer: false);
         }
 
-        return link;
+        return tunnel;
     }
 
-    public void Remove(LinkStream link, bool tellsPeer)
+    public void Remove(TunnelStream tunnel, bool tellsPeer)
     {
-        if (_links.TryRemove(KeyValuePair.Create(link.Id, link)) && tellsPeer)
+        if (_tunnels.TryRemove(KeyValuePair.Create(tunnel.Id, tunnel)) && tellsPeer)
         {
-            Reset(link.Peer, link.Id);
+            Reset(tunnel.Peer, tunnel.Id);
         }
     }
 
-    public void Send(long peer, LinkPacket packet) =>
+    public void Send(long peer, TunnelPacket packet) =>
         _output.Writer.TryWrite(new(peer, packet.Encode()));
 
     /// <summary>The channel closes when it has sent what is waiting.</summary>
@@ -67,9 +67,9 @@ internal sealed class LinkExchange(long instance, Predicate<LinkStream> tryAccep
     private void End(string reason)
     {
         _failure ??= reason;
-        foreach (var link in _links.Values)
+        foreach (var tunnel in _tunnels.Values)
         {
-            link.Break(reason, tellsPeer: true);
+            tunnel.Break(reason, tellsPeer: true);
         }
 
         _output.Writer.TryComplete();
@@ -122,36 +122,36 @@ internal sealed class LinkExchange(long instance, Predicate<LinkStream> tryAccep
     /// <summary>Nothing is logged here, because the packet may come from anybody.</summary>
     private void Receive(byte[] bytes)
     {
-        if (LinkPacket.Decode(bytes) is not { } packet || _failure is not null)
+        if (TunnelPacket.Decode(bytes) is not { } packet || _failure is not null)
         {
             return;
         }
 
-        var link = _links.GetValueOrDefault(packet.Link);
+        var tunnel = _tunnels.GetValueOrDefault(packet.Tunnel);
         switch (packet.Kind)
         {
-            case LinkPacketKind.Open when link is null:
+            case TunnelPacketKind.Open when tunnel is null:
                 Accept(packet);
                 break;
-            case LinkPacketKind.Data or LinkPacketKind.End when link is null:
-                Reset(packet.Sender, packet.Link);
+            case TunnelPacketKind.Data or TunnelPacketKind.End when tunnel is null:
+                Reset(packet.Sender, packet.Tunnel);
                 break;
-            case LinkPacketKind.Data or LinkPacketKind.End:
-                link.Receive(packet);
+            case TunnelPacketKind.Data or TunnelPacketKind.End:
+                tunnel.Receive(packet);
                 break;
-            case LinkPacketKind.Reset:
-                link?.Break("the peer has closed it", tellsPeer: false);
+            case TunnelPacketKind.Reset:
+                tunnel?.Break("the peer has closed it", tellsPeer: false);
                 break;
         }
     }
 
-    private void Accept(LinkPacket request)
+    private void Accept(TunnelPacket request)
     {
-        var link = Add(request.Sender, request.Link);
-        if (_links.Count > LinksMax || _output.Reader.Count >= WaitingForResetMax
-            || !tryAccept(link))
+        var tunnel = Add(request.Sender, request.Tunnel);
+        if (_tunnels.Count > TunnelsMax || _output.Reader.Count >= WaitingForResetMax
+            || !tryAccept(tunnel))
         {
-            link.Dispose();
+            tunnel.Dispose();
         }
     }
 
@@ -159,7 +159,7 @@ internal sealed class LinkExchange(long instance, Predicate<LinkStream> tryAccep
     {
         if (_output.Reader.Count < WaitingForResetMax)
         {
-            Send(peer, new(LinkPacketKind.Reset, instance, id));
+            Send(peer, new(TunnelPacketKind.Reset, instance, id));
         }
     }
 }

@@ -4,10 +4,10 @@ using Gossip.Actors.Threading;
 namespace Gossip.Actors.Transport;
 
 /// <summary>
-/// One end of a link through the database: a stream of bytes with a window. Like a socket, it has
+/// One end of a tunnel through the database: a stream of bytes with a window. Like a socket, it has
 /// one reader and one writer at a time, and breaks if a packet is lost.
 /// </summary>
-internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : SequentialStream
+internal sealed class TunnelStream(TunnelExchange exchange, long peer, long id) : SequentialStream
 {
     /// <summary>
     /// The bytes that may be unread. They fit into the socket of a frozen instance, so that the
@@ -40,25 +40,25 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
 
     public long Id => id;
 
-    /// <summary>Completes when the peer has accepted the link, or it has broken.</summary>
+    /// <summary>Completes when the peer has accepted the tunnel, or it has broken.</summary>
     public Task Answered => _answered.Task;
 
-    /// <summary>Why the link has broken; null while it works.</summary>
+    /// <summary>Why the tunnel has broken; null while it works.</summary>
     public string? Failure => Volatile.Read(ref _failure);
 
     public override bool CanWrite => true;
 
-    /// <summary>Tells the dialing side that the link exists.</summary>
-    public void Accept() => SendControl(LinkPacketKind.Data);
+    /// <summary>Tells the dialing side that the tunnel exists.</summary>
+    public void Accept() => SendControl(TunnelPacketKind.Data);
 
     public Task EndWritingAsync(CancellationToken _)
     {
-        SendControl(LinkPacketKind.End);
+        SendControl(TunnelPacketKind.End);
         return Task.CompletedTask;
     }
 
     /// <summary>Takes a packet of data or an end. One thread at a time calls it.</summary>
-    public void Receive(LinkPacket packet)
+    public void Receive(TunnelPacket packet)
     {
         if (packet.Number < _numbers.Received)
         {
@@ -81,7 +81,7 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
             return;
         }
 
-        if (packet.Kind == LinkPacketKind.End)
+        if (packet.Kind == TunnelPacketKind.End)
         {
             _input.Writer.TryComplete();
         }
@@ -117,7 +117,7 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
             }
 
             _input.Reader.TryRead(out _unread);
-            Consume(LinkPacket.CostOf(_unread.Length));
+            Consume(TunnelPacket.CostOf(_unread.Length));
         }
 
         var count = Math.Min(buffer.Length, _unread.Length);
@@ -131,7 +131,7 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
     {
         while (!buffer.IsEmpty)
         {
-            var part = buffer[..Math.Min(buffer.Length, LinkPacket.DataBytesMax)];
+            var part = buffer[..Math.Min(buffer.Length, TunnelPacket.DataBytesMax)];
             var change = _room.Next;
             if (TrySend(part))
             {
@@ -162,14 +162,14 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
                 throw new IOException(reason);
             }
 
-            var written = _outgoing.Written + LinkPacket.CostOf(data.Length);
+            var written = _outgoing.Written + TunnelPacket.CostOf(data.Length);
             if (written - _outgoing.Consumed > WindowBytes)
             {
                 return false;
             }
 
             _outgoing.Written = written;
-            Send(LinkPacketKind.Data, data);
+            Send(TunnelPacketKind.Data, data);
             return true;
         }
     }
@@ -182,12 +182,12 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
             _incoming.Consumed += cost;
             if (_incoming.Consumed - _incoming.Reported >= WindowBytes / 4)
             {
-                Send(LinkPacketKind.Data, default);
+                Send(TunnelPacketKind.Data, default);
             }
         }
     }
 
-    private void SendControl(LinkPacketKind kind)
+    private void SendControl(TunnelPacketKind kind)
     {
         lock (_gate)
         {
@@ -195,7 +195,7 @@ internal sealed class LinkStream(LinkExchange exchange, long peer, long id) : Se
         }
     }
 
-    private void Send(LinkPacketKind kind, ReadOnlyMemory<byte> data)
+    private void Send(TunnelPacketKind kind, ReadOnlyMemory<byte> data)
     {
         _incoming.Reported = _incoming.Consumed;
         exchange.Send(peer, new(kind, exchange.Instance, id)
