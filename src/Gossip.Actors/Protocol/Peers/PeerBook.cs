@@ -189,6 +189,7 @@ internal sealed class PeerBook(
     /// </summary>
     private void Forget(Did peer, Outbox outbox, bool isPresumed = false)
     {
+        Invariant.Holds(!_departures.Expects(peer), "a peer that is expected is not forgotten");
         foreach (var target in _targets.Values.Where(t => peer.Equals(t.Peer?.Did)).ToArray())
         {
             target.Peer = null;
@@ -305,6 +306,7 @@ internal sealed class PeerBook(
             return;
         }
 
+        Invariant.Holds(target.Address != self.ListenAddress, "a node never dials its own address");
         target.State = TargetState.Dialing;
         outbox.Add(new Effect.Dial(target.Address));
     }

@@ -36,6 +36,7 @@ internal sealed class PeerDepartures(LocalNode self, GossipTimeoutOptions times)
             return false;
         }
 
+        Invariant.Holds(visit.Ended is null, "only a connected peer loses its last link");
         _visits[peer] = visit = visit with { Ended = now.Elapsed };
         var isGone = _removals.Any(removal => Covers(removal, visit))
             || _visits.Values.Any(other => other.Ended is null && other.Began > visit.Began

@@ -94,8 +94,11 @@ internal sealed class PeerSession(
             case Signal.ProbeAsked asked when _state is State.Established:
                 Say(_probe.Ask(asked, ++_pings), outbox);
                 break;
+            case Signal.LatestChanged(var topic, var terms) when _state is not State.Closed:
+                _topics.OfferLatest(topic, terms, proven, outbox);
+                break;
             case Signal.FramePart or Signal.ForeignFrame or Signal.LinkCheckDue
-                or Signal.ProbeAsked:
+                or Signal.ProbeAsked or Signal.LatestChanged:
                 break;
             case Signal.Send(_, GossipMessage.Goodbye(var code, var reason)):
                 Part(code, reason, outbox);
@@ -108,9 +111,6 @@ internal sealed class PeerSession(
                 break;
             case Signal.TopicCarried carried:
                 Carry(carried, outbox);
-                break;
-            case Signal.LatestChanged changed:
-                _topics.OfferLatest(changed.Topic, changed.Terms, outbox);
                 break;
             case Signal.LinkClosed(_, var reason):
                 ShowEarlyClose(now, outbox);
@@ -137,6 +137,8 @@ internal sealed class PeerSession(
 
     private void Greet(ClockReading now, Outbox outbox)
     {
+        Invariant.Holds(_state is State.Greeting, "a session starts before it hears anything");
+        Invariant.Holds(!HasSeatHere || Service is null, "a peer has no seats in two databases");
         _liveness.Open(now.Elapsed);
         _isHelloDue = AnswersHello;
         if (!AnswersHello)
@@ -354,6 +356,8 @@ internal sealed class PeerSession(
             return;
         }
 
+        Invariant.Holds(hello.From == proven, "a peer is the key that its connection has proved");
+        Invariant.Holds(!_isHelloDue, "a session is established only after both hellos");
         _topics.IsOfApplication =
             isMember && self.Application != 0 && hello.Application == self.Application;
         var peer = new Peer(hello.From, hello.Instance, hello.ListenAddress, dialedAddress)
@@ -484,7 +488,7 @@ internal sealed class PeerSession(
         var token = said.Token;
         _topics.RoundTrip ??= _liveness.SinceOpened(now.Elapsed);
         Monitor.AddRoundTrip(_topics.RoundTrip.Value);
-        if (!_topics.Hear(token, established.Names, outbox))
+        if (!_topics.Hear(token, proven, established.Names, outbox))
         {
             outbox.Add(new Effect.RecordLimitReached(
                 LimitKind.TopicsPerPeer, 1,

@@ -98,6 +98,7 @@ internal sealed class ResendBuffer(long first)
     {
         Bytes -= QueueOfOldest.Dequeue().Message.Length;
         _oldest++;
+        Invariant.Holds(Count > 0 || Bytes == 0, "an empty buffer holds no bytes");
     }
 
     private readonly record struct Item(byte[] Message, TimeSpan AddedAt);

@@ -184,6 +184,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <summary>Names every topic that is shared with this peer.</summary>
     public void Open(Did peer, TopicTokens names, Outbox outbox)
     {
+        Invariant.Holds(_names is null, "the names of a link never change");
         _names = names;
         foreach (var topic in _carried.Keys)
         {
@@ -205,7 +206,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         if (!names.Knows(topic))
         {
             names.Learn(topic);
-            Subscribe(carried, names, outbox);
+            Subscribe(carried, peer, names, outbox);
             if (_tokens.Contains(names.TokenOf(topic).Hash))
             {
                 _subscribed.Add(topic);
@@ -214,7 +215,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
         else if (Limits.AreUntold(names.TokenOf(topic), carried.Limits))
         {
-            Subscribe(carried, names, outbox);
+            Subscribe(carried, peer, names, outbox);
         }
 
         if (_subscribed.Contains(topic))
@@ -225,7 +226,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     /// <summary>Records a topic's <see cref="TopicOffer.Latest"/>, and names it again with them.
     /// </summary>
-    public void OfferLatest(TopicId topic, LatestTerms? terms, Outbox outbox)
+    public void OfferLatest(TopicId topic, LatestTerms? terms, Did peer, Outbox outbox)
     {
         if (!_carried.TryGetValue(topic, out var carried))
         {
@@ -235,7 +236,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         _carried[topic] = carried = carried with { Latest = terms };
         if (terms is not null && IsOfApplication && _names?.Knows(topic) == true)
         {
-            Subscribe(carried, _names, outbox);
+            Subscribe(carried, peer, _names, outbox);
         }
     }
 
@@ -253,7 +254,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// or learn that it is shared with this peer. False when there are too many: the peer is told
     /// to forget this one, and names it again when we do. Topics that we carry are not limited.
     /// </summary>
-    public bool Hear(TopicToken token, TopicTokens names, Outbox outbox)
+    public bool Hear(TopicToken token, Did peer, TopicTokens names, Outbox outbox)
     {
         var isCarried = names.TryResolve(token, out var topic);
         if (!isCarried
@@ -277,7 +278,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
         if (isCarried && _forgotten.Remove(topic))
         {
-            Subscribe(_carried[topic], names, outbox);
+            Subscribe(_carried[topic], peer, names, outbox);
         }
 
         return true;
@@ -458,8 +459,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         names.Forget(topic);
     }
 
-    private void Subscribe(Signal.TopicCarried carried, TopicTokens names, Outbox outbox)
+    private void Subscribe(Signal.TopicCarried carried, Did peer, TopicTokens names, Outbox outbox)
     {
+        Invariant.Holds(MayRead(carried, peer), "a topic is named only to a peer that may read it");
         var message = Limits.Subscribe(names.TokenOf(carried.Topic), carried.Limits);
         var isOffered = JoinsMemberTopics && TopicOffer.IsOffered(carried.Name);
         var latest = IsOfApplication ? carried.Latest : null;
@@ -470,7 +472,11 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     private void Say(GossipMessage message, TopicTokens names, Outbox outbox) =>
         outbox.Add(Effect.Transmit.Of(link, message, MessageCodec.Encode(message, names)));
 
-    private void Tell(TopicId topic, Did peer, bool isSubscribed, Outbox outbox) =>
+    private void Tell(TopicId topic, Did peer, bool isSubscribed, Outbox outbox)
+    {
+        Invariant.Holds(
+            !isSubscribed || MayRead(_carried[topic], peer),
+            "a topic is shared only with a peer that may read it");
         outbox.Tell(new Signal.Subscribed(link, peer, topic, isSubscribed)
         {
             IsBasic = IsBasic,
@@ -485,4 +491,5 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
                 && Limits.PeerKeepsLess(_names.TokenOf(topic), _carried[topic].Limits),
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,
         });
+    }
 }
