@@ -13,10 +13,6 @@ internal readonly record struct Address(string Host, int Port)
     public bool IsOnLoopback => Host == "localhost"
         || (IPAddress.TryParse(Host, out var ip) && IPAddress.IsLoopback(ip));
 
-    /// <exception cref="TransportException">The text is no address.</exception>
-    public static Address Parse(string text) => TryParse(text) ?? throw new TransportException(
-        $"'{text}' is not a valid address: expected host:port with a port from 0 to 65535.");
-
     /// <summary>Parses an address; null when the text is none.</summary>
     public static Address? TryParse(string text)
     {
