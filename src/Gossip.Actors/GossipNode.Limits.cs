@@ -31,7 +31,7 @@ public sealed partial class GossipNode
                 && (limits.Effective.IsBounded || retention.BytesMax > 0));
     }
 
-    /// <summary>Sets <see cref="NeededPeriod.IsUnused"/>, also before the topic is joined.
+    /// <summary>Sets <see cref="TopicFacts.IsUnused"/>, also before the topic is joined.
     /// </summary>
     internal void SkipWhileUnused(TopicName topic, Func<bool> isUnused) =>
         _node.Outputs.Facts.UnusedChecks[topic] = isUnused;

@@ -216,6 +216,9 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <summary>Whether the node is still making its first copy of the topic.</summary>
         internal bool IsFirstCopy { get; init; }
 
+        /// <summary>Null unless other nodes use the same store.</summary>
+        internal SharedMeasurement? Shared { get; init; }
+
         /// <summary>The position of the slowest topic actor that runs; null if none does.</summary>
         internal long? ActorPosition { get; init; }
 
@@ -494,6 +497,13 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// </summary>
     internal sealed record LimitsDeclared(TopicId Topic, TopicLimits Limits) : Signal;
 
+    /// <summary>To a topic, from its actor: these facts hold for the next step.</summary>
+    internal sealed record FactsChanged(TopicFacts Facts) : Signal;
+
+    /// <summary>To retention, from its actor: whether the limits of a shared store delete entries.
+    /// </summary>
+    internal sealed record SharedLimitsChecked(TopicId Topic, bool IsBounded) : Signal;
+
     /// <summary>Tells the sessions that a topic has new terms, or none any more.</summary>
     internal sealed record LatestChanged(TopicId Topic, LatestTerms? Terms = null) : Signal;
 
@@ -602,6 +612,13 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <summary>Time from this node's hello to the first word that needed it.</summary>
         public TimeSpan RoundTrip { get; init; }
+
+        /// <summary>For a memory topic: when the member first connected in this run.</summary>
+        internal TimeSpan? FirstContact { get; init; }
+
+        /// <summary>For a memory topic: since when a shared database has shown the peer running.
+        /// </summary>
+        internal TimeSpan? UnreachedSince { get; init; }
     }
 
     /// <summary>All subscribers that are outside the topic's mesh: they get no heads.</summary>
@@ -682,6 +699,11 @@ internal abstract record Signal : Akka.Event.IDeadLetterSuppression
         ImmutableArray<(TopicId Topic, IEnumerable<LogDigest> Digests)> Topics,
         bool IsEqual) : Signal
     {
+        internal Did? Peer { get; init; }
+
+        /// <summary>Whether this node has a shared store, and the peer has never used it.</summary>
+        internal bool IsOutsideSharedStore { get; init; }
+
         /// <summary>The topics of which this node holds all that the peer had.</summary>
         internal ImmutableArray<TopicId> Fetched { get; init; } = [];
 

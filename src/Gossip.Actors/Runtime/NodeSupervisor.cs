@@ -78,7 +78,8 @@ internal sealed class NodeSupervisor : ReceiveActor
         return new(name, MachineProps.Of<TopicReplicaActor>(() => new(
             machine, _parts.Node, _parts.Effects, topic, _parts.Store, _parts.Signer,
             _parts.Outputs.Facts, _parts.Outputs.Faults, _parts.Outputs.Holds,
-            _parts.Outputs.Watermarks, _parts.Connections, _parts.Rollbacks, _parts.Replays)));
+            _parts.Outputs.Watermarks, _parts.Connections, _parts.Rollbacks, _parts.Replays,
+            _parts.Consumers)));
     }
 
     private Child VectorClocks(SupervisedMachine machine) =>

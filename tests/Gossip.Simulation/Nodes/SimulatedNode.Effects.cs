@@ -39,7 +39,13 @@ internal sealed partial class SimulatedNode
         _cluster.Trace.Add(Number, at, signal);
         _cluster.Watch.Heard(this, signal);
         inbox.Owed.Note(signal);
-        inbox.StateMachine.Handle(signal, new(at, Clock.UnixMilliseconds), _outbox);
+        var now = new ClockReading(at, Clock.UnixMilliseconds);
+        if (inbox.Id is MachineId.Topic && ReadFacts is not null)
+        {
+            inbox.StateMachine.Handle(new Signal.FactsChanged(ReadFacts()), now, _outbox);
+        }
+
+        inbox.StateMachine.Handle(signal, now, _outbox);
         var isGossip = signal is Signal.Send
         {
             Message: GossipMessage.Announcement or GossipMessage.Heads

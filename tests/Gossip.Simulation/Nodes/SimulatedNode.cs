@@ -55,6 +55,9 @@ internal sealed partial class SimulatedNode
     /// <summary>Returns what a stored topic guards against when its machine starts.</summary>
     internal Func<TopicId, RollbackRisk?> RiskOf { get; set; } = _ => null;
 
+    /// <summary>Returns what the node tells its topics before a step; null for nothing.</summary>
+    internal Func<TopicFacts>? ReadFacts { get; set; }
+
     /// <summary>Its frames go nowhere; its links stay up.</summary>
     public bool IsSilent { get; set; }
 

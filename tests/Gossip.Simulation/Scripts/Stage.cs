@@ -113,11 +113,8 @@ internal sealed partial class Stage
         {
             Members = [.. cluster.Nodes.Select(peer => peer.Did).Distinct()],
         };
-        node.RiskOf = _ => new()
-        {
-            ReadPeers = () => node.Record.Peers.All,
-            IsLossKnown = () => false,
-        };
+        node.RiskOf = _ => new();
+        node.ReadFacts = () => new() { Peers = node.Record.Peers.All };
     }
 
     private SimulatedNode Node(Words words)

@@ -61,9 +61,8 @@ public sealed class NeededPeriodTests
     public async Task A_burst_is_skipped_only_by_a_node_that_has_no_use_for_it(
         bool isUsedAtAnswer, bool hasOtherMember, int firstFetched)
     {
-        var isUnused = true;
         JoinAfterFiveEntries();
-        _newcomer.Needed = _newcomer.Needed! with { IsUnused = () => isUnused };
+        _newcomer.Facts = new() { IsUnused = true };
         _newcomer.Restart();
         for (var i = 0; i < 5; i++)
         {
@@ -72,7 +71,7 @@ public sealed class NeededPeriodTests
         }
 
         Connect();
-        isUnused = !isUsedAtAnswer;
+        _newcomer.Facts = new() { IsUnused = !isUsedAtAnswer };
         if (hasOtherMember)
         {
             var answer =
@@ -163,7 +162,7 @@ public sealed class NeededPeriodTests
     public async Task A_newcomer_that_was_cut_off_fetches_what_an_unmet_member_may_lack(
         int unconnectedSeconds, int fetched)
     {
-        _member.AwaitedMembers = new([Some.Author(3)], _ => null);
+        _member.AwaitedMembers = [Some.Author(3)];
         _member.Restart();
         JoinAfterFiveEntries();
         Pass(unconnectedSeconds, _member, _newcomer);

@@ -11,7 +11,11 @@ public sealed class AgeAdoptionTests
         var entry = new TestLog(new("t"), 1).Range(1, 1).Single();
         var topic = entry.SignedHeader.Topic;
         var link = new Link(1);
-        var adoption = new AgeAdoption(hasMembers: true) { IsNew = () => true };
+        var state = new TopicState(new() { Topic = topic, Name = new("t") })
+        {
+            Facts = new() { IsFirstCopy = true },
+        };
+        var adoption = new AgeAdoption(state, hasMembers: true);
         adoption.Add(new(link, Some.Author(2), topic, IsSubscribed: true) { IsMember = true });
         var commit = new PendingCommit();
 

@@ -20,11 +20,8 @@ public sealed class HandledSlotTests
     public void An_author_continues_a_confirmed_log_only_if_no_later_slot_is_handled(
         long handled, bool continues)
     {
-        _author.Draw = () => 8;
-        _author.RollbackRisk = new() { ReadPeers = () => [], IsLossKnown = () => false };
-        _author.Restart();
-        Receive(_author, from: 5, new GossipMessage.LogVerdict(Topic, ClaimAnswer.Confirmed));
-        _author.HandledUpTo = handled;
+        RestartConfirmed();
+        _author.Facts = HandledUpTo(handled);
 
         _author.Publish("after the restore");
 
@@ -37,7 +34,7 @@ public sealed class HandledSlotTests
     public void A_peer_confirms_a_log_only_if_no_later_slot_is_handled(long handled, bool confirms)
     {
         var entry = _author.Written[0];
-        var peer = new ReplicaRig(ReplicaRig.Name, new(5)) { HandledUpTo = handled };
+        var peer = new ReplicaRig(ReplicaRig.Name, new(5)) { Facts = HandledUpTo(handled) };
         peer.Announce(entry);
 
         Receive(peer, from: 0, new GossipMessage.LogClaim(Topic, [new(entry.Dot.Log, 1)]));
@@ -45,6 +42,45 @@ public sealed class HandledSlotTests
         var sent = peer.Told.OfType<Signal.Send>().Select(send => send.Message);
         var verdict = Assert.Single(sent.OfType<GossipMessage.LogVerdict>());
         Assert.Equal(confirms ? ClaimAnswer.Confirmed : ClaimAnswer.Refused, verdict.Answer);
+    }
+
+    [Fact]
+    public void A_log_is_not_continued_while_the_time_is_unknown()
+    {
+        RestartConfirmed();
+        _author.Facts = new() { IsTimeUnknown = true };
+
+        _author.Publish("after the restore");
+
+        Assert.NotEqual(_author.Written[0].Dot.Log, _author.Written[1].Dot.Log);
+    }
+
+    [Fact]
+    public void Received_entries_and_later_publishes_need_no_costly_facts()
+    {
+        RestartConfirmed();
+        _author.Asked.Clear();
+        _author.Announce(ReplicaRig.Write(new(3), 1, null, "from a peer"));
+        Assert.All(_author.Asked, asked => Assert.Equal(default, asked));
+
+        _author.Publish("decides on the log");
+        _author.Asked.Clear();
+        _author.Publish("follows");
+        Assert.All(_author.Asked, asked => Assert.Equal(default, asked));
+    }
+
+    private void RestartConfirmed()
+    {
+        _author.Draw = () => 8;
+        _author.RollbackRisk = new();
+        _author.Restart();
+        Receive(_author, from: 5, new GossipMessage.LogVerdict(Topic, ClaimAnswer.Confirmed));
+    }
+
+    private TopicFacts HandledUpTo(long seq)
+    {
+        var range = MessageRange.Of(LogKey.Of(_author.Written[0].Dot.Log), new SeqRange(1, seq));
+        return new() { Handled = [MessageFrontier.Of(range)] };
     }
 
     private static void Receive(ReplicaRig node, int from, GossipMessage message)

@@ -54,13 +54,16 @@ internal sealed class ReplicaRig
     public NeededPeriod? Needed { get; set; }
 
     /// <summary>The members that the next machine remembers, and has not met yet.</summary>
-    public AwaitedMembers? AwaitedMembers { get; set; }
+    public IEnumerable<Did> AwaitedMembers { get; set; } = [];
 
     /// <summary>Set it to make the next machine ask whether it may continue its logs.</summary>
     public RollbackRisk? RollbackRisk { get; set; }
 
-    /// <summary>The last slot of any log that a consumer group has handled.</summary>
-    public long HandledUpTo { get; set; }
+    /// <summary>What the node knows. The machine learns a costly fact only when it asks.</summary>
+    public TopicFacts Facts { get; set; } = new();
+
+    /// <summary>The costly facts for which each step has asked.</summary>
+    public List<CostlyFacts> Asked { get; } = [];
 
     public long UnixMilliseconds { get; set; } = 1;
 
@@ -147,7 +150,6 @@ internal sealed class ReplicaRig
             Needed = Needed,
             AwaitedMembers = AwaitedMembers,
             RollbackRisk = RollbackRisk,
-            IsHandledBeyond = head => HandledUpTo > head.Seq,
         };
         Tell(new Signal.Started());
         Tell(new Signal.Subscribed(Peer, _keys.Self, _topic.Id, true));
@@ -262,13 +264,28 @@ internal sealed class ReplicaRig
         while (_signals.TryDequeue(out var next) || (!HoldsLoads && _loads.TryDequeue(out next)))
         {
             Assert.True(++Steps < 100_000, $"no end: {next}");
-            _machine.Handle(next, new(Now, UnixMilliseconds), _outbox);
+            var now = new ClockReading(Now, UnixMilliseconds);
+            Inform(default, now);
+            Asked.Add(_machine.FindNeededFacts(next, now));
+            Inform(Asked[^1], now);
+            _machine.Handle(next, now, _outbox);
             foreach (var effect in _outbox.Drain())
             {
                 Perform(effect);
             }
         }
     }
+
+    private void Inform(CostlyFacts asked, ClockReading now) => _machine.Handle(
+        new Signal.FactsChanged(Facts with
+        {
+            AcceptsGaps = asked.Gaps && Facts.AcceptsGaps,
+            IsUnused = asked.Use && Facts.IsUnused,
+            IsTimeUnknown = asked.Claims && Facts.IsTimeUnknown,
+            Handled = asked.Claims ? Facts.Handled : [],
+        }),
+        now,
+        _outbox);
 
     private void Perform(Effect effect)
     {

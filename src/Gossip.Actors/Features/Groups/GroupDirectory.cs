@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>The consumer groups that this node knows, and the workers that it runs.</summary>
 internal sealed class GroupDirectory(
     NodeContext node, NodeJobs jobs, IEntryStore store, CarriedTopics topics,
-    GroupDeadLetters deadLetters)
+    GroupDeadLetters deadLetters) : ITopicConsumer
 {
     private readonly ConcurrentDictionary<GroupId, KnownGroup> _groups = new();
     private readonly ConcurrentDictionary<GroupId, LocalWorker> _workers = new();
@@ -89,11 +89,8 @@ internal sealed class GroupDirectory(
         where !node.Options.MembersOnly && view.Problems.HasFlag(GroupProblems.Isolated)
         select GroupProblemText.IsolationOf(view.Id, topics.NameOf(view.Id.Topic));
 
-    /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
-    public bool IsHandledBeyond(TopicId topic, LastSlot head) => _groups
-        .Where(known => known.Key.Topic == topic)
-        .Select(known => known.Value.View.State.Progress.Find(LogKey.Of(head.Log)))
-        .Any(progress => progress?.LastSeq > head.Seq);
+    public IEnumerable<MessageFrontier> ListHandled(TopicId topic) => _groups
+        .Where(known => known.Key.Topic == topic).Select(known => known.Value.View.State.Progress);
 
     public bool TryAdd(LocalWorker worker) => _workers.TryAdd(worker.Id, worker);
 

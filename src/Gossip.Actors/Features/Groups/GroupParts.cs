@@ -89,7 +89,7 @@ internal sealed class GroupParts
             .Select(worker => worker.MissingKeys
                 .FindProblem(worker.Id.Name, worker.Topic, seats?.View?.List))
             .OfType<NodeProblem>());
-        frame.Rollbacks.IsHandledBeyond = directory.IsHandledBeyond;
+        frame.Roles.Add<ITopicConsumer>(directory);
         lifecycle.OnStop(StopStage.Handlers, stop => directory.LeaveAllAsync(stop.Plan));
 
         // A member that has just connected gets the progress of the groups before the goodbye.

@@ -46,7 +46,7 @@ internal sealed class SeatRetention(
         var (node, facts, topics, outputs) = (frame.Node, frame.Facts, frame.Topics, frame.Outputs);
         store.Clock.NodeClock = node.Clock;
         store.Clock.Grace = node.Options.Retention.ClockGrace;
-        frame.Replayed.IsWantedByOthers = shared.NeedsHistory;
+        frame.Roles.Add<ITopicConsumer>(shared);
         var retention = new SeatRetention(
             node, store, seats, topics, shared,
             new(

@@ -54,6 +54,9 @@ internal sealed class AntiEntropyRound(
 
     public RoundId Id => id;
 
+    /// <summary>Null if the peer shared no topic when the round began.</summary>
+    public Did? Peer { get; init; }
+
     public TimeSpan OpenedAt { get; init; }
 
     /// <summary>Drawn by the side that began; null if one of them does not read keys.</summary>
@@ -423,6 +426,7 @@ internal sealed class AntiEntropyRound(
         {
             Fetched = [.. fetched],
             AsOf = OpenedAt,
+            Peer = Peer,
         });
 
     private void Say(

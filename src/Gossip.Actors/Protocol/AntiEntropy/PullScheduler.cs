@@ -9,7 +9,15 @@ namespace Gossip.Actors.Protocol;
 /// two at once, unless it is late. In a topic with an owner the policy comes first, then only what
 /// it admits.
 /// </summary>
-internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lanes lanes)
+/// <param name="topic">The topic.</param>
+/// <param name="options">The node's settings.</param>
+/// <param name="lanes">How the topic's entries are pushed.</param>
+/// <param name="archives">The peers of which only the newer slots are wanted.</param>
+/// <param name="isPassedOver">Whether a link gets no requests, since others offer the same.</param>
+/// <param name="isPaused">Whether a link's offers must wait. Their slots are not given up.</param>
+internal sealed class PullScheduler(
+    TopicState topic, GossipOptions options, Lanes lanes, ArchivePeers archives,
+    Predicate<Link> isPassedOver, Predicate<Link> isPaused)
 {
     /// <summary>
     /// Headers asked for at once to bisect a fork: 16 parts, 5 trips for a million.
@@ -40,18 +48,9 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     private readonly WaitingOffers _large = new();
     private long _request;
 
-    /// <summary>True for links that get no requests now, since others offer the same.</summary>
-    public Predicate<Link> IsPassedOver { get; init; } = _ => false;
+    public AgeAdoption Ages { get; } = new(topic, options.HasMembers);
 
-    /// <summary>True for links whose offers must wait. Their slots are not given up.</summary>
-    public Predicate<Link> IsPaused { get; init; } = _ => false;
-
-    /// <inheritdoc cref="ArchivePeers.FirstWantedFrom"/>
-    public Func<Link, LogId, long> FirstWantedFrom { get; init; } = (_, _) => 1;
-
-    public AgeAdoption Ages { get; } = new(options.HasMembers);
-
-    public HistorySkipping History => field ??= new(topic, options, Ages);
+    public HistorySkipping History { get; } = new(topic, options);
 
     /// <summary>The number of the last request before a reload, whose answers can still arrive.
     /// </summary>
@@ -82,7 +81,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
 
     /// <summary>Requests slots that the peer did not offer but may hold, without blame.</summary>
     public void Hope(Link link, LogId log, IntervalSet slots) => _sources.GetValueOrDefault(link)
-        ?.Speculative.Add(log, LikelyOf(slots).Within(FirstWantedFrom(link, log), Dot.SeqMax));
+        ?.Speculative.Add(
+            log, LikelyOf(slots).Within(archives.FirstWantedFrom(link, log), Dot.SeqMax));
 
     /// <summary>
     /// Drops the offers of slots that a peer no longer holds in a memory topic, without blame.
@@ -210,7 +210,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// </summary>
     public bool IsAwaited(LogId log, IntervalSet slots) => _sources.Any(s =>
         s.Value.Speculative.Has(log, slots) || s.Value.IsAsked(log, slots)
-        || (!IsPassedOver(s.Key) && s.Value.Offers.TryGetValue(log, out var offered)
+        || (!isPassedOver(s.Key) && s.Value.Offers.TryGetValue(log, out var offered)
             && !offered.Intersect(slots).IsEmpty));
 
     /// <summary>Whether a request for any of these slots began before a time and is still running.
@@ -254,7 +254,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         // without end, by answering each request with one entry just in time.
         foreach (var (link, offers) in _sources
             .Where(source => !source.Value.IsIdle && !History.Delays(source.Key))
-            .Where(source => !IsPaused(source.Key))
+            .Where(source => !isPaused(source.Key))
             .OrderBy(source => source.Value.Pipeline.WasSlow))
         {
             var requested = new RequestedSlots(
@@ -276,7 +276,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     private PendingPull? NextPull(
         Link link, PeerOffers offers, RequestedSlots requested, ClockReading now)
     {
-        var (wants, isBacklog) = IsPassedOver(link) ? ([], false) : WantsOf(offers, requested);
+        var (wants, isBacklog) = isPassedOver(link) ? ([], false) : WantsOf(offers, requested);
         var isHope = wants.IsEmpty && offers.Pipeline.Running.Count == 0;
         wants = isHope
             ? offers.Speculative.Take(
@@ -476,7 +476,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
                 return IntervalSet.Empty;
             }
 
-            if (!IsPassedOver(link) && _sources[link].Offers.TryGetValue(log, out var slots))
+            if (!isPassedOver(link) && _sources[link].Offers.TryGetValue(log, out var slots))
             {
                 offered = offered.Union(slots);
             }

@@ -27,16 +27,11 @@ internal sealed class TopicSync(
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
     private int _turn;
 
-    public PullScheduler Pulls => field ??= new(topic, options, lanes)
-    {
-        IsPassedOver = IsPassedOver,
-        IsPaused = IsPaused,
-        FirstWantedFrom = _archives.FirstWantedFrom,
-    };
+    public PullScheduler Pulls =>
+        field ??= new(topic, options, lanes, _archives, IsPassedOver, IsPaused);
 
-    /// <summary>In a memory topic, finds the starts for a period's length at a monotonic time.
-    /// </summary>
-    public Func<KeepBounds, TimeSpan, ImmutableArray<Dot>> FindStarts { get; set; } = (_, _) => [];
+    /// <summary>Null except in a memory topic of which newcomers need only a period.</summary>
+    public HistoryStarts? Starts { get; set; }
 
     /// <summary>The links whose peers carry this topic.</summary>
     public IReadOnlyCollection<Link> Subscribers => _subscribers.Keys;
@@ -180,7 +175,7 @@ internal sealed class TopicSync(
 
         rows = _archives.Clip(link, rows);
         List<LogDigest> offered =
-            [.. Pulls.Ages.IsNew() ? _archives.WithoutPostponed(link, rows, now) : rows];
+            [.. topic.Facts.IsFirstCopy ? _archives.WithoutPostponed(link, rows, now) : rows];
         if (id is not { } round)
         {
             offered.ForEach(digest => Pulls.OfferLater(link, digest, now));
@@ -255,6 +250,9 @@ internal sealed class TopicSync(
     /// <summary>Takes the slots that no connected peer could serve.</summary>
     public (LogId Log, IntervalSet Slots)[] TakeUnserved(ClockReading now) =>
         _unavailable.Take(_sources, Pulls, now);
+
+    /// <summary>Whether <see cref="TakeUnserved"/> can return any slots in the next step.</summary>
+    public bool MayGiveUpSlots(ClockReading now) => _unavailable.IsSearching(now);
 
     /// <summary>Compares a peer's claim about a slot with the stored header.</summary>
     public void Confirm(Signal.HeadersLookedUp found, LookupReason.OfClaim claim, Outbox outbox)
@@ -466,7 +464,9 @@ internal sealed class TopicSync(
             BytesMax = said.BytesMax,
             WantsAges = said.WantsAges,
             WantsStartsWithin = topic.Name.IsInMemory ? default : within,
-            Starts = within.Keep > TimeSpan.Zero ? FindStarts(within, now.Elapsed) : [],
+            Starts = within.Keep > TimeSpan.Zero && Starts is not null
+                ? Starts.Find(within, MemoryLimits.Of(topic, options).Keep, now.Elapsed)
+                : [],
             NeedsOwnLogsCopied = !_members.GetValueOrDefault(link),
         });
     }

@@ -45,6 +45,9 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
             ? SitePatience
             : 2 * options.Times.RoundInterval;
 
+    public bool IsSearching(ClockReading now) =>
+        _asked.Count > 0 || (_due.TryPeek(out var due) && now.Elapsed - due.Since >= patience);
+
     public void Forget(Link link) => _trimmed.Remove(link);
 
     /// <summary>Requests from a new peer what all others were asked for.</summary>

@@ -26,10 +26,10 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
     private bool _authorsDue;
 
     /// <summary>
-    /// Tells whether a key is of a seat of the shared store; null for another store. Such seats
-    /// are no copies for retention, which then learns what other peers hold of all logs.
+    /// Whether other nodes use the same store. They are no copies for retention, which then learns
+    /// what the remaining peers hold of all logs.
     /// </summary>
-    public Func<Did, bool>? IsSeat { get; init; }
+    public bool SharesStore { get; init; }
 
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
@@ -86,7 +86,7 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
                     peer.KeepsLess = subscribed.KeepsLess;
                     peer.HasNoDisk = subscribed.HasNoDisk;
                     peer.IsMember = subscribed.IsMember;
-                    if (IsSeat is not null && subscribed.Service is { } service)
+                    if (SharesStore && subscribed.Service is { } service)
                     {
                         peer.Service = service;
                         (shared.Services ??= new()).Meet(service);
@@ -154,7 +154,7 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
         _topics[id].Custodians = carried.Custodians;
         _topics[id].AdoptLogsOf(carried.FormerKeys);
         _topics[id].OwnCopies.AreAwaited =
-            IsSeat is null && carried.Limits?.Sparing.IsBounded == true;
+            !SharesStore && carried.Limits?.Sparing.IsBounded == true;
         foreach (var (link, _) in Change(id)!.Peers
             .Where(p => !carried.Readers.Allow(p.Value.Did)).ToArray())
         {
@@ -327,7 +327,7 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
                         id, [.. digests.Select(row => new Dot(row.Log, row.Holdings.Head))]));
                 }
 
-                if (compared.IsEqual && peer.CountsAsCopy && IsSeat?.Invoke(peer.Did) == false)
+                if (compared.IsEqual && peer.CountsAsCopy && compared.IsOutsideSharedStore)
                 {
                     var heads = digests.Select(row => new Dot(row.Log, row.Holdings.Head));
                     outbox.Tell(new Signal.HeldByPeers(id, [.. heads]));

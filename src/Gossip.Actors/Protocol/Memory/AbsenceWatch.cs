@@ -23,8 +23,8 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
     private TimeSpan? _resumedAt;
     private TimeSpan _startedAt;
 
-    /// <summary>The members that have not shared the topic yet; null if none are known.</summary>
-    public AwaitedMembers? Awaited { get; set; }
+    /// <summary>The remembered members that have not shared the topic since it started.</summary>
+    public HashSet<Did> Awaited { get; } = [];
 
     /// <summary>A topic must be woken this often, or it would seem to have been paused.</summary>
     public TimeSpan StepInterval => new(Math.Min(_pauseLength.Ticks / 4, idleTimeout.Ticks / 2));
@@ -45,9 +45,10 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
                 _startedAt = now.Elapsed;
                 break;
             case Signal.Subscribed { IsSubscribed: true } peer:
-                var wasAbsentSinceStart =
-                    Awaited?.Keys.Remove(peer.Did) == true && HasConnectedLate(peer.Did, now);
-                var wasUnreached = WasUnreached(peer.Did, now);
+                var wasAbsentSinceStart = Awaited.Remove(peer.Did)
+                    && IsLong((peer.FirstContact ?? now.Elapsed) - _startedAt);
+                var wasUnreached = peer.UnreachedSince is { } since
+                    && IsLong(now.Elapsed - since) && IsLong(now.Elapsed - _startedAt);
                 return now.Elapsed - Add(peer) > keep
                     || wasAbsentSinceStart || wasUnreached || wasPaused;
             case Signal.Subscribed peer:
@@ -83,13 +84,6 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
         return since;
     }
 
-    private bool HasConnectedLate(Did member, ClockReading now) =>
-        IsLong((Awaited!.FindFirstContact(member) ?? now.Elapsed) - _startedAt);
-
-    private bool WasUnreached(Did peer, ClockReading now) =>
-        Awaited?.FindUnreachedSince(peer) is { } since
-        && IsLong(now.Elapsed - since) && IsLong(now.Elapsed - _startedAt);
-
     private bool IsLong(TimeSpan absence) => absence > _pauseLength && absence > idleTimeout;
 
     private void NoteAbsent(Did peer, TimeSpan since)
@@ -105,15 +99,4 @@ internal sealed class AbsenceWatch(TimeSpan idleTimeout)
 
     private TimeSpan SinceLastStep(ClockReading now) =>
         PauseHistory.MeasureGap(_lastStep ?? now, now);
-}
-
-/// <summary>The cluster members that a node remembered when a topic started.</summary>
-/// <param name="Keys">Their keys.</param>
-/// <param name="FindFirstContact">
-/// Returns when one first connected. A member that only joins the topic late was not absent.
-/// </param>
-internal sealed record AwaitedMembers(HashSet<Did> Keys, Func<Did, TimeSpan?> FindFirstContact)
-{
-    /// <summary>A shared database also shows the instances that have started since.</summary>
-    public Func<Did, TimeSpan?> FindUnreachedSince { get; init; } = _ => null;
 }

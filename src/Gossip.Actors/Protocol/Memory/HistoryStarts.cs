@@ -50,7 +50,7 @@ internal sealed class HistoryStarts(
     {
         // A member that has never shared the topic usually has no use for it. But if the newcomer
         // was cut off for a while, that member may have been cut off too.
-        var mayLackMember = needed.Keep > idleTimeout && absence.Awaited is { Keys.Count: > 0 };
+        var mayLackMember = needed.Keep > idleTimeout && absence.Awaited.Count > 0;
         var outages = _relayedAuthors.Values.Select(written => written - idleTimeout)
             .Concat(absence.AbsentSince)
             .Concat(Enumerable.Repeat(ownPeriod.Start.Elapsed, mayLackMember ? 1 : 0))

@@ -30,9 +30,6 @@ internal sealed class MemoryUpkeep(
     private TimeSpan? _firstPeerAt;
     private long _reportedBytes;
 
-    /// <summary>Null in a topic of which newcomers need all entries.</summary>
-    private HistoryStarts? _starts;
-
     /// <summary>The entries that the store holds at the start.</summary>
     public ImmutableArray<Entry> Stored { private get; set; } = [];
 
@@ -63,7 +60,7 @@ internal sealed class MemoryUpkeep(
                 Start(now, outbox);
                 break;
             case Signal.Subscribed { IsSubscribed: true } peer:
-                _starts?.Forget(peer.Did);
+                sync.Starts?.Forget(peer.Did);
                 _firstPeerAt ??= now.Elapsed;
                 break;
             case Signal.ResendState:
@@ -91,7 +88,7 @@ internal sealed class MemoryUpkeep(
         stored.Advanced.ForEach(_empty.NoteEntry);
         _wroteAt = stored.Publishes.Count > 0 ? now.Elapsed : _wroteAt;
         _window.Add(stored, limits.Keep, now.Elapsed);
-        _starts?.NoteCommit(stored, own, now.Elapsed);
+        sync.Starts?.NoteCommit(stored, own, now.Elapsed);
         KeepWithinQuota(outbox);
         if (stored.Withdrawn.Count > 0)
         {
@@ -113,8 +110,7 @@ internal sealed class MemoryUpkeep(
     {
         if (sync.Pulls.History.Needed is { } period)
         {
-            _starts = new(_window, Absence, period, options.Times.IdleTimeout);
-            sync.FindStarts = (needed, at) => _starts.Find(needed, Limits.Keep, at);
+            sync.Starts = new(_window, Absence, period, options.Times.IdleTimeout);
         }
 
         _window.AddStored(Stored, now.Elapsed);
@@ -186,7 +182,7 @@ internal sealed class MemoryUpkeep(
         foreach (var log in logs)
         {
             delivery.Past.Forget(log);
-            _starts?.Forget(log.Author);
+            sync.Starts?.Forget(log.Author);
             lanes.Forget(log);
             sync.Pulls.Forget(log);
             topic.Forget(log);

@@ -14,12 +14,6 @@ internal sealed record NeededPeriod(ClockReading Start)
     /// <summary>A starting process is slow, and should seldom have to ask twice.</summary>
     private static readonly TimeSpan MarginMin = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>
-    /// Asks the topic's reader whether it can do without all entries so far. No entry is skipped
-    /// for this reason if it was published after the last call that returned true.
-    /// </summary>
-    public Func<bool> IsUnused { get; init; } = () => false;
-
     /// <summary>Returns null for a topic of which a node needs all that its peers hold.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="joined">When the node has joined it in this run.</param>

@@ -53,14 +53,14 @@ internal sealed class EntryIngest(
     /// Takes what counts of an offer, and returns it; the policy is applied after each run.
     /// </summary>
     public List<Entry> Take(
-        Link link, GossipMessage.PolicyOffer offer, Action<Outbox> followPolicy, Outbox outbox)
+        Link link, GossipMessage.PolicyOffer offer, Action followPolicy, Outbox outbox)
     {
         var accepted = new List<Entry>();
         foreach (var run in PolicyOffers.Accept(offer, topic, rules))
         {
             outbox.Count(
                 Counter.EntriesReceived, run.Count(e => Judge(link, e, isSigned: true, outbox)));
-            followPolicy(outbox);
+            followPolicy();
             accepted.AddRange(run);
         }
 

@@ -104,29 +104,10 @@ internal sealed class TopicReplica : IStateMachine
     /// <inheritdoc cref="MissedRevisions"/>
     internal NodeEvent[] Missed { private get; init; } = [];
 
-    /// <inheritdoc cref="AgeAdoption.IsNew"/>
-    internal Func<bool> IsNew
-    {
-        get => _sync.Pulls.Ages.IsNew;
-        init => _guard.IsNew = _sync.Pulls.Ages.IsNew = value;
-    }
-
-    /// <inheritdoc cref="HistorySkipping.NeedsHistory"/>
-    internal Func<bool> NeedsHistory
-    {
-        init => _sync.Pulls.History.NeedsHistory = value;
-    }
-
     /// <inheritdoc cref="HistorySkipping.Needed"/>
     internal NeededPeriod? Needed
     {
         init => _sync.Pulls.History.Needed = value;
-    }
-
-    /// <inheritdoc cref="MissedEntryReports.ArePossible"/>
-    internal Func<bool> ReportsMissed
-    {
-        init => _missed.ArePossible = value;
     }
 
     /// <inheritdoc cref="MissedEntryReports.WasJoinedEarlier"/>
@@ -136,15 +117,9 @@ internal sealed class TopicReplica : IStateMachine
     }
 
     /// <inheritdoc cref="AbsenceWatch.Awaited"/>
-    internal AwaitedMembers? AwaitedMembers
+    internal IEnumerable<Did> AwaitedMembers
     {
-        init => _memory?.Absence.Awaited = value;
-    }
-
-    /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
-    internal Func<LastSlot, bool> IsHandledBeyond
-    {
-        init => _guard.IsHandledBeyond = value;
+        init => _memory?.Absence.Awaited.UnionWith(value);
     }
 
     /// <summary>Null if the stored logs can be continued without asking a peer.</summary>
@@ -153,11 +128,27 @@ internal sealed class TopicReplica : IStateMachine
         init => _guard.Risk = _memory is null ? value : null;
     }
 
+    /// <summary>The facts of the last <see cref="Signal.FactsChanged"/>.</summary>
+    public TopicFacts Facts => _topic.Facts;
+
+    /// <summary>Tells which costly facts the step for a signal can use.</summary>
+    public CostlyFacts FindNeededFacts(Signal signal, ClockReading now) => new(
+        Gaps: _topic.Next.Missed > 0 || _sync.MayGiveUpSlots(now)
+            || _sync.Pulls.History.MaySkipAfter(signal),
+        Use: _sync.Pulls.History.AsksReaderAfter(signal, now),
+        Claims: _guard.MayJudgeAfter(signal, isRotating: _rotation.IsDue));
+
     /// <summary>
     /// One step: takes the signal in, then passes the same stages whatever it was.
     /// </summary>
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
+        if (signal is Signal.FactsChanged(var facts))
+        {
+            _topic.Facts = facts;
+            return; // The step that needs them follows at once.
+        }
+
         var before = _topic.Next.Entries.Count;
         _erasures.Hear(signal, now, outbox);
         Receive(signal, now, outbox);
@@ -166,7 +157,7 @@ internal sealed class TopicReplica : IStateMachine
             return;
         }
 
-        _guard.Handle(signal, outbox);
+        _guard.Handle(signal, now, outbox);
         _memory?.Handle(signal, now, outbox);
         if (signal is Signal.Received received)
         {
@@ -178,11 +169,11 @@ internal sealed class TopicReplica : IStateMachine
             return; // It goes with the next commit, and nothing else has changed.
         }
 
-        FollowPolicy(outbox); // The signal may have changed it.
+        FollowPolicy(now, outbox); // The signal may have changed it.
         _lanes.Balance(now, outbox);
         _sync.Pulls.History.Advance();
         _topic.Next.AddMissed(LogTruncation.Lose(_topic, _sync.TakeUnserved(now)));
-        _missed.Review(IsNew, now);
+        _missed.Review(now);
 
         // A lookup reads what is stored, so it waits until all that it is about is.
         _topic.Lookups.WaitFor(_topic.Next.Entries.Count > 0 ? _commits + 1 : _commits);
@@ -215,7 +206,7 @@ internal sealed class TopicReplica : IStateMachine
 
         _topic.Next.BeforeOwnPolicy ??= _own.Policy.HasWork ? _topic.Permissions : null;
         Write(_own.Policy, now, outbox);
-        FollowPolicy(outbox); // It decides on the entries below, and under which log they go.
+        FollowPolicy(now, outbox); // It decides on the entries below, and under which log they go.
         _delivery.Advance(_topic.Next.Touched); // Our entries come after all that is delivered.
         if (_own.Content.HasWork && _guard.AllowsPublish(now, outbox)
             && _own.TryKeepTimesRising(now, outbox))
@@ -238,7 +229,7 @@ internal sealed class TopicReplica : IStateMachine
                 }
             }
 
-            FollowPolicy(outbox); // What the old key was granted passes to the next.
+            FollowPolicy(now, outbox); // What the old key was granted passes to the next.
             _delivery.Advance(_topic.Next.Touched);
         }
 
@@ -425,9 +416,7 @@ internal sealed class TopicReplica : IStateMachine
                 _lanes.Relay(link, _topic.Next.EntriesFrom(before), outbox);
                 break;
             case Signal.Received(var link, var from, GossipMessage.PolicyOffer offer, var bytes):
-                var known = _topic.Permissions;
-                var accepted = _ingest.Take(link, offer, FollowPolicy, outbox);
-                _topic.Unconfirmed.Note(from, accepted, known, _self);
+                TakeOffer(link, from, offer, now, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.FoundEqual(_, var digests):
@@ -573,7 +562,7 @@ internal sealed class TopicReplica : IStateMachine
 
         _topic.Next.BeforeOwnPolicy ??= _topic.Permissions;
         _topic.Learn(revocation);
-        FollowPolicy(outbox);
+        FollowPolicy(now, outbox);
         _topic.Next.Publishes.Add((revocation, publishes, 0));
         if (_topic.LogOf(revocation.Header.Log).CanGoOn)
         {
@@ -584,6 +573,14 @@ internal sealed class TopicReplica : IStateMachine
             _topic.LearnWithoutSlot(revocation);
             _own.Renounce(outbox);
         }
+    }
+
+    private void TakeOffer(
+        Link link, Did from, GossipMessage.PolicyOffer offer, ClockReading now, Outbox outbox)
+    {
+        var known = _topic.Permissions;
+        var accepted = _ingest.Take(link, offer, () => FollowPolicy(now, outbox), outbox);
+        _topic.Unconfirmed.Note(from, accepted, known, _self);
     }
 
     private void TakeLookedUp(Signal.HeadersLookedUp found, Outbox outbox)
@@ -613,7 +610,7 @@ internal sealed class TopicReplica : IStateMachine
     /// Applies the policy if it changed: revocations go with this commit, this node's own logs
     /// follow, and entries that waited are judged again. Others are told once that is durable.
     /// </summary>
-    private void FollowPolicy(Outbox outbox)
+    private void FollowPolicy(ClockReading now, Outbox outbox)
     {
         while (_topic.Policy.Settle())
         {
@@ -624,7 +621,7 @@ internal sealed class TopicReplica : IStateMachine
             _topic.Erasures.Review();
             _topic.Next.Touched.UnionWith(_delivery.BlockedLogs);
             _ingest.Retry(outbox);
-            _guard.FollowReturnedEntries(outbox);
+            _guard.FollowReturnedEntries(now, outbox);
             _reopening.Review();
         }
 

@@ -53,6 +53,8 @@ internal sealed class TopicState
 
     public TopicScope PublicScope { get; init; }
 
+    public TopicFacts Facts { get; set; } = new();
+
     /// <summary>What <c>retention.topics</c> and a library's declaration set for it.</summary>
     public ChosenLimits Limits { get; set; } = ChosenLimits.None;
 

@@ -5,23 +5,22 @@ namespace Gossip.Actors.Protocol;
 /// to the topic adopts ages, and only from members. For any other node an old entry is one that
 /// arrives late, and its consumers must get their full time to handle it.
 /// </summary>
+/// <param name="topic">The topic.</param>
 /// <param name="hasMembers">
 /// If not, the peers that the node dials tell it the order for quotas, which they could also choose
 /// by what they send first. Their ages expire nothing.
 /// </param>
-internal sealed class AgeAdoption(bool hasMembers)
+internal sealed class AgeAdoption(TopicState topic, bool hasMembers)
 {
     private readonly Dictionary<Link, Signal.Subscribed> _peers = [];
     private readonly HashSet<Link> _sources = [];
 
-    /// <summary>Tells whether this node is still making its first copy of the topic.</summary>
-    public Func<bool> IsNew { get; set; } = () => false;
-
     /// <summary>The members that are preferred now, because they tell ages.</summary>
-    public IReadOnlyCollection<Link> Sources => IsNew() ? _sources : Array.Empty<Link>();
+    public IReadOnlyCollection<Link> Sources =>
+        topic.Facts.IsFirstCopy ? _sources : Array.Empty<Link>();
 
     public bool WantsAgesFrom(Link link) =>
-        _peers.GetValueOrDefault(link) is { IsBasic: false } && IsNew();
+        _peers.GetValueOrDefault(link) is { IsBasic: false } && topic.Facts.IsFirstCopy;
 
     public void Add(Signal.Subscribed peer)
     {
@@ -59,7 +58,7 @@ internal sealed class AgeAdoption(bool hasMembers)
     private void Adopt(
         Func<Entry, EntryAge> ageOf, Entry[] admitted, PendingCommit commit, ClockReading now)
     {
-        if (admitted.Length > 0 && IsNew())
+        if (admitted.Length > 0 && topic.Facts.IsFirstCopy)
         {
             var ages = new Dictionary<Dot, EntryAge>();
             EntryAge.AddRounded(ages, admitted.Select(entry => (entry.Dot, ageOf(entry))));

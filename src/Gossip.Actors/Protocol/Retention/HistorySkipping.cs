@@ -12,7 +12,7 @@ namespace Gossip.Actors.Protocol;
 /// The slots before a start are given up only when the entry at the start has arrived, so no digest
 /// claims a slot without a signed entry above it. The floor follows when that entry is delivered.
 /// </remarks>
-internal sealed class HistorySkipping(TopicState topic, GossipOptions options, AgeAdoption ages)
+internal sealed class HistorySkipping(TopicState topic, GossipOptions options)
 {
     /// <summary>The number of the pull request that asks for the starts.</summary>
     public const long Request = PayloadRecovery.Request - 1;
@@ -39,9 +39,6 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
 
     private bool _hasAcceptedAnswer;
 
-    /// <summary>Tells whether the application needs entries regardless of their age.</summary>
-    public Func<bool> NeedsHistory { get; set; } = () => false;
-
     /// <summary>Null unless the node needs only the entries that are published in its time.
     /// </summary>
     public NeededPeriod? Needed { get; set; }
@@ -53,8 +50,8 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// </summary>
     private bool KeepsForCustodians => options.Retention.KeepUnsent && !topic.Name.IsPublic;
 
-    private bool MaySkip =>
-        Needed is not null || (ages.IsNew() && !KeepsForCustodians && !NeedsHistory());
+    private bool MaySkip => Needed is not null
+        || (topic.Facts is { IsFirstCopy: true, AcceptsGaps: true } && !KeepsForCustodians);
 
     private KeepBounds Bounds => topic.AppliedLimits?.Sparing ?? default;
 
@@ -62,12 +59,22 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// Before its first answer, a node whose reader is unused could as well have joined just now.
     /// Afterwards, other nodes may rely on it to pass entries on.
     /// </summary>
-    private bool MaySkipInPeriod => !_hasAcceptedAnswer && Needed?.IsUnused() == true;
+    private bool MaySkipInPeriod => !_hasAcceptedAnswer && topic.Facts.IsUnused;
+
+    /// <summary>Whether the step for a signal can ask for starts, or give up the slots before one.
+    /// </summary>
+    public bool MaySkipAfter(Signal signal) => HasStarts(signal) || (topic.Facts.IsFirstCopy
+        && (signal is Signal.Subscribed
+            || (_unasked.Count + _answers.Count > 0 && signal is not Signal.Publish)));
+
+    /// <summary>Whether the step for a signal must know if the topic's reader is unused.</summary>
+    public bool AsksReaderAfter(Signal signal, ClockReading now) =>
+        Needed is not null && !_hasAcceptedAnswer && (HasStarts(signal)
+            || (signal is Signal.Subscribed peer && IsToAsk(peer) && !HasExpired(now)));
 
     public void Add(Signal.Subscribed peer)
     {
-        if (peer is { IsMember: true, IsBasic: false } && !_answers.ContainsKey(peer.Link)
-            && (Needed is not null || ages.IsNew()))
+        if (IsToAsk(peer))
         {
             _unasked[peer.Link] = peer.RoundTrip;
         }
@@ -109,9 +116,8 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
     /// <summary>Asks the members that are new, and stops waiting for those that are late.</summary>
     public void Ask(ClockReading now, Outbox outbox)
     {
-        if (now.Elapsed - Needed?.Start.Elapsed > topic.AppliedLimits?.InMemory?.Keep)
+        if (HasExpired(now))
         {
-            // All history has expired, so there is nothing left to skip.
             _unasked.Clear();
             _answers.Clear();
         }
@@ -189,6 +195,18 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options, A
             }
         }
     }
+
+    private bool IsToAsk(Signal.Subscribed peer) =>
+        peer is { IsSubscribed: true, IsMember: true, IsBasic: false }
+        && !_answers.ContainsKey(peer.Link) && (Needed is not null || topic.Facts.IsFirstCopy);
+
+    private bool HasStarts(Signal signal) =>
+        signal is Signal.Received(var link, _, GossipMessage.PullResponse answer, _)
+        && answer is { Request: Request, Starts.IsEmpty: false } && _asked.ContainsKey(link);
+
+    /// <summary>Whether all history has expired, so that there is nothing left to skip.</summary>
+    private bool HasExpired(ClockReading now) =>
+        now.Elapsed - Needed?.Start.Elapsed > topic.AppliedLimits?.InMemory?.Keep;
 
     private KeepBounds ChooseBounds(TimeSpan roundTrip, ClockReading now) => Needed is null
         ? Bounds

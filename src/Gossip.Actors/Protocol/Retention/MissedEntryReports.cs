@@ -10,20 +10,16 @@ internal sealed class MissedEntryReports(TopicState topic, bool hadDelivered)
 {
     private TimeSpan _startedAt;
 
-    /// <summary>Tells whether the store and all readers of the topic accept empty positions.
-    /// </summary>
-    public Func<bool> ArePossible { get; set; } = () => false;
-
     /// <summary>Whether an earlier run has joined the topic, and so may have had readers.</summary>
     public bool WasJoinedEarlier { get; set; }
 
     public void Start(ClockReading now) => _startedAt = now.Elapsed;
 
     /// <summary>Removes the report from the next commit, unless readers are to get it.</summary>
-    public void Review(Func<bool> isNew, ClockReading now)
+    public void Review(ClockReading now)
     {
-        if (topic.Next.Missed > 0
-            && (topic.Name.IsInMemory || !ArePossible() || (isNew() && HasJustJoined(now))))
+        if (topic.Next.Missed > 0 && (topic.Name.IsInMemory || !topic.Facts.AcceptsGaps
+            || (topic.Facts.IsFirstCopy && HasJustJoined(now))))
         {
             topic.Next.Missed = 0;
         }

@@ -14,6 +14,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     private readonly SortedDictionary<TopicId, TopicRetention> _shelves = [];
     private readonly SortedSet<TopicId> _surveying = [];
     private readonly SortedSet<TopicId> _reading = [];
+    private readonly HashSet<TopicId> _boundedByOthers = [];
     private readonly ClockCheck _clock = new(options.Retention.ClockGrace);
     private readonly MemoryShares _memory = new(options.Retention.MemoryBytesMax);
     private readonly HoldReview _holds = new(options.Retention);
@@ -21,9 +22,6 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
 
     /// <summary>The entries that the running sweep has selected for each kind of quota.</summary>
     private (long OfTopics, long OfNode) _overQuota;
-
-    /// <summary>Null unless other nodes use the same store.</summary>
-    public ISharedRetention? Shared { get; init; }
 
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
@@ -42,9 +40,13 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
                     Show(outbox);
                 }
 
+                _boundedByOthers.Remove(left.Topic);
+                break;
+            case Signal.SharedLimitsChecked(var topic, var isBounded):
+                _ = isBounded ? _boundedByOthers.Add(topic) : _boundedByOthers.Remove(topic);
                 break;
             case Signal.TopicCarried(var topic, var name) carried:
-                if (_shelves.TryAdd(topic, new(options.Retention, new(topic, name), now, Shared))
+                if (_shelves.TryAdd(topic, new(options.Retention, new(topic, name), now))
                     && IsLookedAt(_shelves[topic]))
                 {
                     // At once, to tell what an earlier process left from what arrives from now on.
@@ -177,7 +179,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
         {
             retention.CheckQuota(held, full.Contains(retention.Topic), outbox);
             retention.CheckLastMessage(outbox);
-            var hasTurn = retention.HasMore || Shared?.HasTurn(retention.Topic.Id) != false;
+            var hasTurn = retention.HasMore || retention.HasTurn;
             if (retention.FinishSelection() is { Floors.IsEmpty: false } trim
                 && (hasTurn || trim.Steps.Length > 1))
             {
@@ -237,7 +239,7 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
     }
 
     private bool IsLookedAt(TopicRetention retention) =>
-        retention.IsBounded || IsBounded || Shared?.IsBounded(retention.Topic.Id) == true;
+        retention.IsBounded || IsBounded || _boundedByOthers.Contains(retention.Topic.Id);
 
     private bool IsBounded => options.Retention.BytesMax > 0;
 }

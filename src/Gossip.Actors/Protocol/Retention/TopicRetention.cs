@@ -7,8 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// beginning, up to the first entry that must stay.
 /// </summary>
 internal sealed class TopicRetention(
-    GossipRetentionOptions retention, TopicRef topic, ClockReading carriedSince,
-    ISharedRetention? others = null)
+    GossipRetentionOptions retention, TopicRef topic, ClockReading carriedSince)
 {
     /// <summary>
     /// The logs of a public topic that keep their last entry: those that were written last. A
@@ -39,8 +38,13 @@ internal sealed class TopicRetention(
     private Did? _author;
     private ImmutableArray<Did> _formerKeys = [];
 
-    /// <summary>In a shared store, the limits that replace this node's own.</summary>
-    private SharedLimits? _shared;
+    /// <summary>Null unless other nodes use the same store.</summary>
+    private SharedMeasurement? _others;
+
+    /// <inheritdoc cref="SharedMeasurement.HasTurn"/>
+    public bool HasTurn => _others?.HasTurn != false;
+
+    private SharedLimits? Shared => _others?.Limits;
 
     /// <summary>True when no entry of the topic is ever forgotten here.</summary>
     private bool IsProtected => _limits.IsProtected;
@@ -83,7 +87,7 @@ internal sealed class TopicRetention(
         Bytes - (_isFirstCopy && !IsProtected ? UndeletableBytes : LastEntryBytes);
 
     /// <summary>The counted bytes, up to the quota that was set for this single topic.</summary>
-    public long BytesWithinQuota => (_shared?.General ?? _limits.Sparing).Bytes is > 0 and var quota
+    public long BytesWithinQuota => (Shared?.General ?? _limits.Sparing).Bytes is > 0 and var quota
         ? Math.Min(CountedBytes, quota)
         : CountedBytes;
 
@@ -112,14 +116,14 @@ internal sealed class TopicRetention(
 
     /// <summary>The topic's quotas spare entries this long, for peers that were briefly away.
     /// </summary>
-    public TimeSpan Grace => _shared?.Grace ?? retention.Grace;
+    public TimeSpan Grace => Shared?.Grace ?? retention.Grace;
 
     /// <summary>The same for the quota of the node.</summary>
-    public TimeSpan NodeGrace => _shared?.NodeGrace ?? retention.Grace;
+    public TimeSpan NodeGrace => Shared?.NodeGrace ?? retention.Grace;
 
     /// <summary>The bytes that this quota cannot free, also because another seat keeps them.
     /// </summary>
-    public long BytesBeyondNodeQuota => NodeGrace > retention.Grace && _shared != SharedLimits.None
+    public long BytesBeyondNodeQuota => NodeGrace > retention.Grace && Shared != SharedLimits.None
         ? Bytes
         : UndeletableBytes + FindHeld(DeletionCause.Quota, NodeGrace).Sum(log => log.Bytes);
 
@@ -172,14 +176,14 @@ internal sealed class TopicRetention(
     {
         _clock = clock with { ActorPosition = measured.ActorPosition };
         _room = DeletionSteps.EntriesMax;
-        (_shared, var isHeld) = others?.FindMeasured(topic.Id) ?? default;
-        _isFirstCopy = measured.IsFirstCopy || isHeld;
+        _others = measured.Shared;
+        _isFirstCopy = measured.IsFirstCopy || _others?.IsHeld == true;
         _compaction = measured.Compaction;
         _expiredBelow =
-            clock.IsBelieved && _shared?.DeletesExpired != false ? measured.ExpiredBelow : [];
+            clock.IsBelieved && Shared?.DeletesExpired != false ? measured.ExpiredBelow : [];
         IsCompacted = _compaction is not null;
         Limits = [.. ListLimits().Where(limit => limit.Bounds.IsBounded)];
-        var chosen = _shared?.IsAnyChosen == true ? DeletionCause.All : DeletionCause.Chosen;
+        var chosen = Shared?.IsAnyChosen == true ? DeletionCause.All : DeletionCause.Chosen;
         _holds = [.. measured.Holds, new(null, chosen) { FirstOf = FindUnconfirmed }];
         if (Unsent is not null)
         {
@@ -199,7 +203,7 @@ internal sealed class TopicRetention(
         }
 
         _segmentAges.Update(measured.Ranges is null ? measured.Segments : [], clock.Now);
-        _idle = DeletesIdleLogs && _shared?.DeletesIdleLogs != false ? FindIdleLogs(measured) : [];
+        _idle = DeletesIdleLogs && Shared?.DeletesIdleLogs != false ? FindIdleLogs(measured) : [];
         _logs.AddRange(measured.Segments.GroupBy(s => s.Log)
             .Select(log => CreateLog([.. log.OrderBy(s => s.Number)], measured)));
         UndeletableBytes = measured.FinishedBytes + _logs.Sum(log => log.UndeletableBytes);
@@ -231,7 +235,7 @@ internal sealed class TopicRetention(
     {
         var keep = Limits.Aggregate(default(KeepBounds), (all, one) => all.And(one.Bounds)).Keep;
         if (keep > TimeSpan.Zero && _deletesSingleEntries && !IsProtected && !IsCompacted
-            && _shared?.IsCompacted != true)
+            && Shared?.IsCompacted != true)
         {
             outbox.Tell(new Signal.KeepPassed(topic.Id, keep));
         }
@@ -240,7 +244,7 @@ internal sealed class TopicRetention(
     /// <summary>Selects what is too old. Call it again when requested pages have arrived.</summary>
     public void Expire()
     {
-        var keepsNothing = _shared is null && _compaction?.KeepsNothing == true;
+        var keepsNothing = Shared is null && _compaction?.KeepsNothing == true;
         foreach (var log in DeletableLogs)
         {
             var canSelect = true;
@@ -346,7 +350,7 @@ internal sealed class TopicRetention(
 
     /// <summary>Until the replica has reported, a setting may extend the limits of the node.
     /// </summary>
-    private RetentionLimit[] ListLimits() => _shared?.ToLimits()
+    private RetentionLimit[] ListLimits() => Shared?.ToLimits()
         ?? (_author is null && retention.Topics.Count > 0 ? [] :
         [
             new(DeletionCause.Policy, IsProtected ? default : _limits.OfPolicy),
@@ -357,9 +361,9 @@ internal sealed class TopicRetention(
         ]);
 
     /// <summary>Returns the first slot that no peer has held, if the log is this node's.</summary>
-    private long? FindUnconfirmed(LogId log) => (_shared is null
+    private long? FindUnconfirmed(LogId log) => (Shared is null
             ? log.Author == _author || _formerKeys.Contains(log.Author)
-            : _shared.AwaitsCopies && others!.IsSeat(log.Author))
+            : Shared.AwaitsCopies && _others!.Authors.Contains(log.Author))
         ? Unconfirmed.FirstOf(log)
         : null;
 

@@ -4,9 +4,7 @@ namespace Gossip.Actors.Protocol;
 /// Answers the claims of peers that want to continue their logs after a start. A log is confirmed
 /// to one running instance only, because two copies of one disk would otherwise both continue it.
 /// </summary>
-internal sealed class LogConfirmations(
-    TopicState topic, Did self, GuardingPeers peers, Func<bool> isNew,
-    Func<LastSlot, bool> isHandledBeyond)
+internal sealed class LogConfirmations(TopicState topic, Did self, GuardingPeers peers)
 {
     private readonly Dictionary<Did, Grant> _grants = [];
 
@@ -23,6 +21,8 @@ internal sealed class LogConfirmations(
             AnswerIfAsked(link, outbox);
         }
     }
+
+    public bool OwesAnswer(Link link) => _claims.GetValueOrDefault(link) is not null;
 
     public void AnswerIfAsked(Link link, Outbox outbox)
     {
@@ -67,7 +67,8 @@ internal sealed class LogConfirmations(
         // A node that has not followed the logs cannot know whether they were once longer.
         var holdsAll = claim.Logs.All(
             head => topic.Logs.GetValueOrDefault(head.Log)?.Holdings.Last >= head.Seq);
-        if (held.Count == 0 || (isNew() && !holdsAll) || claim.Logs.Any(isHandledBeyond))
+        if (held.Count == 0 || (topic.Facts.IsFirstCopy && !holdsAll)
+            || claim.Logs.Any(topic.Facts.IsHandledBeyond))
         {
             return ClaimAnswer.Refused;
         }

@@ -8,8 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// them, and otherwise begins new ones.
 /// </summary>
 internal sealed class LogContinuation(
-    TopicState topic, Did self, LocalLogs own, GuardingPeers peers, RollbackRisk risk,
-    Func<LastSlot, bool> isHandledBeyond)
+    TopicState topic, Did self, LocalLogs own, GuardingPeers peers)
 {
     /// <summary>With more invited keys than this, it is unlikely that all are connected.</summary>
     private const int OtherKeysMax = 8;
@@ -34,7 +33,7 @@ internal sealed class LogContinuation(
 
     /// <summary>Other events, such as a fork, can end the incarnation before it is decided.
     /// </summary>
-    private bool IsOpen => !_heads.IsEmpty && _incarnation == own.Incarnation;
+    public bool IsOpen => !_heads.IsEmpty && _incarnation == own.Incarnation;
 
     /// <summary>Call this method when the node has resumed the incarnation in its store.</summary>
     public void Begin(Outbox outbox)
@@ -120,7 +119,8 @@ internal sealed class LogContinuation(
     public void Decide(Outbox outbox)
     {
         // If the peer was rolled back too, a cursor notices that by the times of the new entries.
-        if (IsOpen && (!_isConfirmed || risk.IsTimeUnknown() || _heads.Any(isHandledBeyond)))
+        if (IsOpen && (!_isConfirmed || topic.Facts.IsTimeUnknown
+            || _heads.Any(topic.Facts.IsHandledBeyond)))
         {
             own.Renounce(outbox);
         }
@@ -129,7 +129,7 @@ internal sealed class LogContinuation(
     }
 
     /// <summary>Whether a first dial is under way, or has just led to a new session.</summary>
-    private bool IsDialing(ClockReading now) => risk.ReadPeers()
+    private bool IsDialing(ClockReading now) => topic.Facts.Peers
         .Where(dial => dial is { IsDialed: true, Attempts: 0 })
         .Where(dial => peers.All.All(peer => $"{peer.Did}" != dial.Did))
         .Any(dial => dial.Successes == 0

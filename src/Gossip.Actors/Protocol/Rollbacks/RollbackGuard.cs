@@ -35,35 +35,33 @@ internal sealed class RollbackGuard(
 
     public RollbackRisk? Risk { get; set; }
 
-    /// <inheritdoc cref="AgeAdoption.IsNew"/>
-    public Func<bool> IsNew { get; set; } = () => false;
-
-    /// <summary>
-    /// Whether a consumer group has handled a slot above this head. Its progress can outlive all
-    /// copies of those entries, and it would then skip the next messages in their slots.
-    /// </summary>
-    public Func<LastSlot, bool> IsHandledBeyond { get; set; } = _ => false;
-
     public HiddenForks HiddenForks =>
         field ??= new(topic, author, own.Content, rules, forks, _peers);
 
-    private LogConfirmations Confirmations =>
-        _confirmations ??= new(topic, _self, _peers, IsNew, IsHandledBeyond);
+    private LogConfirmations Confirmations => _confirmations ??= new(topic, _self, _peers);
 
     /// <summary>Call this method when the node has resumed the incarnation in its store.</summary>
     public void Start(Outbox outbox)
     {
         if (Risk is { IsJoined: false })
         {
-            _continuation = new(topic, _self, own, _peers, Risk, IsHandledBeyond);
+            _continuation = new(topic, _self, own, _peers);
             _continuation.Begin(outbox);
         }
 
         HiddenForks.SearchLogsOf(_self, outbox);
     }
 
+    /// <summary>Whether the step for a signal can judge a peer's logs, or decide on own ones.
+    /// </summary>
+    public bool MayJudgeAfter(Signal signal, bool isRotating) =>
+        signal is Signal.Received { Message: GossipMessage.LogClaim }
+        || (signal is Signal.Subscribed peer && _confirmations?.OwesAnswer(peer.Link) == true)
+        || (_continuation is { IsOpen: true } && (isRotating || !own.IsIdle
+            || signal is Signal.Called or Signal.PublishKeyLookedUp or Signal.KeepPassed));
+
     /// <summary>Handles the signals that concern it, and ignores the others.</summary>
-    public void Handle(Signal signal, Outbox outbox)
+    public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
         switch (signal)
         {
@@ -83,33 +81,33 @@ internal sealed class RollbackGuard(
                 Forget(down.Link, down.IsLeaving);
                 break;
             case Signal.Received(var link, _, GossipMessage.LogGuard message, var bytes):
-                Receive(link, message, outbox);
+                Receive(link, message, now, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.ReturnEntries(_, var entries):
                 ReturnToAuthor(entries, outbox);
                 break;
             case Signal.RolledBack:
-                SkipPositions();
+                SkipPositions(now);
                 break;
         }
 
-        FollowReturnedEntries(outbox);
+        FollowReturnedEntries(now, outbox);
     }
 
     /// <summary>Call this method after entries were admitted, and before they get positions.
     /// </summary>
-    public void FollowReturnedEntries(Outbox outbox)
+    public void FollowReturnedEntries(ClockReading now, Outbox outbox)
     {
         if (own.TakeLoss())
         {
-            ReportRollback(outbox);
+            ReportRollback(now, outbox);
         }
 
         // It looks the same as the one entry that a snapshot lacks, whose position was given out.
         if (topic.Next is { ReturnedEarlyPush: not null, PositionGap: null })
         {
-            AddPositionGap();
+            AddPositionGap(now);
         }
     }
 
@@ -128,7 +126,7 @@ internal sealed class RollbackGuard(
     /// </summary>
     public void PrepareWrite(Outbox outbox) => _continuation?.Decide(outbox);
 
-    private void Receive(Link link, GossipMessage.LogGuard message, Outbox outbox)
+    private void Receive(Link link, GossipMessage.LogGuard message, ClockReading now, Outbox outbox)
     {
         switch (message)
         {
@@ -139,7 +137,7 @@ internal sealed class RollbackGuard(
                 if (_continuation?.Receive(link, answer, outbox) == true
                     && answer == ClaimAnswer.Outdated)
                 {
-                    ReportRollback(outbox);
+                    ReportRollback(now, outbox);
                 }
 
                 break;
@@ -181,41 +179,42 @@ internal sealed class RollbackGuard(
     }
 
     /// <summary>This topic skips at once, before it places the entries that come back.</summary>
-    private void ReportRollback(Outbox outbox)
+    private void ReportRollback(ClockReading now, Outbox outbox)
     {
-        if (Risk?.IsLossKnown() == false)
+        if (Risk?.IsLossKnown(topic.Facts) == false)
         {
-            SkipPositions();
+            SkipPositions(now);
             outbox.Add(new Effect.ReportRollback(topic.Name));
         }
-        else if (Risk?.IsLossRevealed() == true)
+        else if (Risk is not null && topic.Facts.IsLossRevealed)
         {
             // The signal from the topic that noticed it first can arrive after those entries.
-            SkipPositions();
+            SkipPositions(now);
         }
         else if (Risk is { ContinuesPositions: true } && !_hasSkippedInDoubt)
         {
             // An earlier run knew of the loss, but this disk may be an image from that time.
             _hasSkippedInDoubt = true;
-            AddPositionGap();
+            AddPositionGap(now);
         }
     }
 
-    private void SkipPositions()
+    private void SkipPositions(ClockReading now)
     {
         var hasSkipped = _isRolledBack;
         _isRolledBack = true;
         if (!hasSkipped)
         {
-            AddPositionGap();
+            AddPositionGap(now);
         }
     }
 
-    private void AddPositionGap()
+    private void AddPositionGap(ClockReading now)
     {
         if (Risk?.FindGapEnd is { } findEnd)
         {
-            delivery.SkippedTo = findEnd(Math.Max(delivery.Position, delivery.SkippedTo));
+            var time = DateTimeOffset.FromUnixTimeMilliseconds(now.UnixMilliseconds);
+            delivery.SkippedTo = findEnd(Math.Max(delivery.Position, delivery.SkippedTo), time);
             topic.Next.PositionGap = new(delivery.Position + 1, delivery.SkippedTo);
         }
     }

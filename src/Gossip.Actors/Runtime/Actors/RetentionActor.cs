@@ -25,7 +25,27 @@ internal sealed class RetentionActor(
     protected override IEnumerable<Signal> InitialSignals => topics.Carried;
 
     protected override Task<IStateMachine> CreateAsync() =>
-        Task.FromResult<IStateMachine>(new Retention(Node.Options) { Shared = holds.Shared });
+        Task.FromResult<IStateMachine>(new Retention(Node.Options));
+
+    protected override Signal AddFacts(Signal signal, ClockReading now)
+    {
+        if (holds.Shared is not { } shared)
+        {
+            return signal;
+        }
+
+        var lookedAt = signal is Signal.SweepDue ? topics.Carried
+            : signal is Signal.TopicCarried carried ? [carried]
+            : [];
+        foreach (var (topic, _) in lookedAt)
+        {
+            Inform(new Signal.SharedLimitsChecked(topic, shared.IsBounded(topic)), now);
+        }
+
+        return signal is Signal.StorageMeasured measured
+            ? measured with { Shared = shared.Describe(measured) }
+            : signal;
+    }
 
     protected override void Perform(Effect effect)
     {

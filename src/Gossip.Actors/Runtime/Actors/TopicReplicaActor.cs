@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Gossip.Actors.Diagnostics;
@@ -17,7 +18,7 @@ internal sealed class TopicReplicaActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, TopicRef topic,
     IEntryStore store, ISigner signer, NodeFacts facts, TopicFaults faults, RetentionHolds holds,
     DeliveryWatermarks watermarks, ConnectionTable connections, RollbackWatch rollbacks,
-    ReplayCheck replays)
+    ReplayCheck replays, IReadOnlyList<ITopicConsumer> consumers)
     : RestartingActor(machine, node, effects)
 {
     /// <summary>Null unless other nodes write to the topic's rows too.</summary>
@@ -77,36 +78,66 @@ internal sealed class TopicReplicaActor(
             record = EarlyPushMark.WithoutOpenLogs(record);
         }
 
-        var running = facts.Members.Remembered.Where(member => !facts.IsVacant(member));
-        var awaited = new AwaitedMembers([.. running], FindFirstContact)
-        {
-            FindUnreachedSince = peer => facts.Siblings?.FindUnreachedSince(peer),
-        };
         return new(record, Node.Self, signer, Node.Options, RandomSource.NextNumber, former)
         {
             Missed = record.IsShared && facts.DeliveryOf(topic.Id) is { } before
                 ? MissedRevisions.Between(before, record)
                 : [],
-            IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
-            NeedsHistory = NeedsHistory,
             Needed = facts.NeededPeriods.GetValueOrDefault(topic.Id),
-
-            // A replay would take empty positions for entries that this node has deleted.
-            ReportsMissed = () => !NeedsHistory(),
             WasJoinedEarlier = !rollbacks.IsJoinedInThisRun(topic.Id),
-            AwaitedMembers = topic.Name.IsInMemory ? awaited : null,
+            AwaitedMembers = facts.Members.Remembered.Where(member => !facts.IsVacant(member)),
             DeclaredLimits = facts.DeclaredLimits.GetValueOrDefault(topic.Name),
             RollbackRisk = rollbacks.RiskOf(record),
-            IsHandledBeyond = head => rollbacks.IsHandledBeyond(topic.Id, head),
         };
-
-        TimeSpan? FindFirstContact(Did member) =>
-            facts.Contact.Read(Node.Clock.Pauses).FindFirstContact(member);
-
-        // An application's own store has floors only at the beginning of a segment.
-        bool NeedsHistory() =>
-            StoreFeatures.Of(store).EntryAges is null || replays.IsReplayedHere(topic.Name);
     }
+
+    protected override Signal AddFacts(Signal signal, ClockReading now)
+    {
+        // Which costly facts a step needs depends on the others.
+        var replica = (TopicReplica)StateMachine!;
+        Update(replica.Facts with
+        {
+            IsFirstCopy = facts.FirstCopies.ContainsKey(topic.Id),
+            IsLossRevealed = rollbacks.IsRevealed,
+            IsRecovering = rollbacks.IsRecovering,
+        });
+        if (replica.FindNeededFacts(signal, now) is var needed && needed != default)
+        {
+            Update(Read(needed, replica.Facts));
+        }
+
+        return signal is Signal.Subscribed { IsSubscribed: true } peer && topic.Name.IsInMemory
+            ? peer with
+            {
+                FirstContact = facts.Contact.Read(Node.Clock.Pauses).FindFirstContact(peer.Did),
+                UnreachedSince = facts.Siblings?.FindUnreachedSince(peer.Did),
+            }
+            : signal;
+
+        void Update(TopicFacts current)
+        {
+            if (current != replica.Facts)
+            {
+                Inform(new Signal.FactsChanged(current), now);
+            }
+        }
+    }
+
+    private TopicFacts Read(CostlyFacts needed, TopicFacts known) => known with
+    {
+        // An application's own store has floors only at the beginning of a segment, and a replay
+        // would take empty positions for entries that this node has deleted.
+        AcceptsGaps = needed.Gaps
+            ? StoreFeatures.Of(store).EntryAges is not null && !replays.IsReplayedHere(topic.Name)
+            : known.AcceptsGaps,
+        IsUnused = needed.Use && facts.UnusedChecks.GetValueOrDefault(topic.Name)?.Invoke() == true,
+        IsTimeUnknown = needed.Claims ? Node.Clock.Judge().IsTimeUnknown : known.IsTimeUnknown,
+        Peers = needed.Claims ? facts.Peers : known.Peers,
+        Handled = needed.Claims ? ListHandled() : known.Handled,
+    };
+
+    private ImmutableArray<MessageFrontier> ListHandled() =>
+        [.. consumers.SelectMany(consumer => consumer.ListHandled(topic.Id))];
 
     /// <summary>
     /// Announces the topic before any signal about it, and shares it with nobody until its replica

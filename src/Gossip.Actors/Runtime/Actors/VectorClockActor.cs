@@ -17,8 +17,14 @@ internal sealed class VectorClockActor(
     protected override Task<IStateMachine> CreateAsync() =>
         Task.FromResult<IStateMachine>(new VersionVectors(Node.Self, Node.Options)
         {
-            IsSeat = holds.Shared is { } shared ? shared.IsSeat : null,
+            SharesStore = holds.Shared is not null,
         });
+
+    protected override Signal AddFacts(Signal signal, ClockReading now) =>
+        signal is Signal.PeerCompared { IsEqual: true, Peer: { } peer } compared
+            && holds.Shared?.IsSeat(peer) == false
+            ? compared with { IsOutsideSharedStore = true }
+            : signal;
 
     protected override void Perform(Effect effect)
     {

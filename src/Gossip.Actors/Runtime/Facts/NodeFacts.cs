@@ -70,7 +70,7 @@ internal sealed class NodeFacts(IReadOnlyList<ISiblings>? siblings = null)
     /// </summary>
     public ConcurrentDictionary<TopicId, NeededPeriod> NeededPeriods { get; } = new();
 
-    /// <summary>What packages have registered as <see cref="NeededPeriod.IsUnused"/>.</summary>
+    /// <summary>What packages have registered as <see cref="TopicFacts.IsUnused"/>.</summary>
     public ConcurrentDictionary<TopicName, Func<bool>> UnusedChecks { get; } = new();
 
     /// <summary>What libraries have declared, also for topics that are not joined.</summary>

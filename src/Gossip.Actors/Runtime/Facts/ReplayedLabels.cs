@@ -12,9 +12,6 @@ internal sealed class ReplayedLabels
 {
     private readonly ConcurrentDictionary<string, bool> _labels = new(StringComparer.Ordinal);
 
-    /// <summary>Tells whether another seat of a shared store needs a topic's history.</summary>
-    public Func<TopicName, bool> IsWantedByOthers { get; set; } = _ => false;
-
     /// <param name="topic">Any text that names a topic.</param>
     public void Add(string? topic) =>
         _labels[PastedText.TrimTopic(topic ?? "").Split('@')[0]] = true;

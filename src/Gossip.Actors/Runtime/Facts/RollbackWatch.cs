@@ -9,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// Knows whether the node's store may lack commits, and which topics must therefore have their logs
 /// confirmed by a peer. Thread-safe.
 /// </summary>
-internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, IEntryStore store)
+internal sealed partial class RollbackWatch(NodeContext node, IEntryStore store)
 {
     private readonly ConcurrentDictionary<TopicId, bool> _storedTopics = new();
 
@@ -22,13 +22,13 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
     public event Action? Revealed;
 
     /// <summary>Whether the store was restored, by its own evidence or by that of a peer.</summary>
-    public bool IsRestored => Volatile.Read(ref _isRevealed) == 1 || Database?.ShowsLoss == true;
+    public bool IsRestored => IsRevealed || Database?.ShowsLoss == true;
+
+    /// <inheritdoc cref="TopicFacts.IsLossRevealed"/>
+    public bool IsRevealed => Volatile.Read(ref _isRevealed) == 1;
 
     /// <summary>Whether an earlier run has found a loss, and not finished its recovery.</summary>
     public bool IsRecovering { get; set; }
-
-    /// <inheritdoc cref="RollbackGuard.IsHandledBeyond"/>
-    public Func<TopicId, LastSlot, bool> IsHandledBeyond { get; set; } = (_, _) => false;
 
     private SqlStore? Database => StoreFeatures.Of(store).Database;
 
@@ -60,21 +60,13 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
         // A database skips the first positions of a topic that this node has left or lost before.
         // In any other topic, a first catch-up brings no entry of this node.
         var isRejoined = _joinedTopics.GetValueOrDefault(topic);
-        var mayHaveHeld = isRejoined || Database is null || record.PositionGaps.Contains(1);
-        return new()
+        return new(Database is null || record.IsShared ? null : SqlPositionGaps.HighAfter)
         {
             // A shared store notices a restore by itself, and has then ended logs and positions.
             IsJoined = !isStored || record.IsShared,
-            ReadPeers = () => facts.Peers,
-            IsLossKnown = () => Volatile.Read(ref _isRevealed) == 1 || IsRecovering
-                || Database?.MovedReason is not null
-                || (mayHaveHeld && facts.FirstCopies.ContainsKey(topic)),
-            IsLossRevealed = () => Volatile.Read(ref _isRevealed) == 1,
-            IsTimeUnknown = () => node.Clock.Judge().IsTimeUnknown,
+            IsStoreMoved = Database?.MovedReason is not null,
+            MayHaveHeld = isRejoined || Database is null || record.PositionGaps.Contains(1),
             ContinuesPositions = !isRejoined && Database?.MovedReason is null,
-            FindGapEnd = Database is null || record.IsShared
-                ? null
-                : used => SqlPositionGaps.HighAfter(used, node.Time.GetUtcNow()),
         };
     }
 

@@ -157,10 +157,7 @@ internal sealed class TopicConditions(
         if (NeededPeriod.Of(topic.Name, node.Now, node.Clock.Preparation) is { } period
             && (topic.Name.IsInMemory || facts.Siblings is null))
         {
-            facts.NeededPeriods[topic.Id] = period with
-            {
-                IsUnused = () => facts.UnusedChecks.GetValueOrDefault(topic.Name)?.Invoke() == true,
-            };
+            facts.NeededPeriods[topic.Id] = period;
         }
 
         await startActor().ConfigureAwait(false);

@@ -17,6 +17,9 @@ internal interface ITopicConsumer
     /// <inheritdoc cref="Signal.StorageMeasured.ActorPosition"/>
     long? LowestPositionIn(TopicId topic) => null;
 
+    /// <inheritdoc cref="TopicFacts.Handled"/>
+    IEnumerable<MessageFrontier> ListHandled(TopicId topic) => [];
+
     /// <summary>Whether a fork has withdrawn writes of a topic whose copies have not arrived.
     /// </summary>
     bool AwaitsCopies(TopicId topic) => false;

@@ -39,7 +39,7 @@ internal sealed class NodeFrame
         };
         Calls = new(Router, Outputs.Calls, Storage);
         Machines = new(Router);
-        Rollbacks = new(node, Facts, Storage.Store);
+        Rollbacks = new(node, Storage.Store);
         HubTopics = new(node, Topics, Facts);
 
         Problems.AddSource(Outputs.ReaderWatch.FindProblems);

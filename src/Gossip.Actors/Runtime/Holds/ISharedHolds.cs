@@ -8,16 +8,20 @@ namespace Gossip.Actors.Runtime;
 /// The part of <see cref="ISiblings"/> that keeps this node from deleting what they still need.
 /// Thread-safe.
 /// </summary>
-internal interface ISharedHolds : ISharedRetention
+internal interface ISharedHolds
 {
     /// <inheritdoc cref="StoreClock.Jumps"/>
     long ClockJumps { get; }
 
-    /// <summary>
-    /// Whether a sibling may replay a topic, or wants what this node's limits would skip in a first
-    /// copy.
+    /// <summary>Whether a key is that of a present or former seat.</summary>
+    bool IsSeat(Did key);
+
+    /// <summary>Whether the limits of all seats delete entries, even if this node has none.
     /// </summary>
-    bool NeedsHistory(TopicName name);
+    bool IsBounded(TopicId topic);
+
+    /// <summary>Returns what the siblings add to the last measurement of a topic.</summary>
+    SharedMeasurement Describe(Signal.StorageMeasured measured);
 
     /// <summary>Call it before a topic starts, because the first member may offer to skip history.
     /// </summary>

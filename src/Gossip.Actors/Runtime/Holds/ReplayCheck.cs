@@ -13,8 +13,8 @@ internal sealed class ReplayCheck(
     /// Whether the application reads, or is about to read, the topic's history. In a shared store,
     /// the other applications count too.
     /// </summary>
-    public bool IsReplayedHere(TopicName topic) => asked.Contains(topic)
-        || consumers.Any(consumer => consumer.Replays(topic)) || asked.IsWantedByOthers(topic);
+    public bool IsReplayedHere(TopicName topic) =>
+        asked.Contains(topic) || consumers.Any(consumer => consumer.Replays(topic));
 
     /// <summary>Whether the topic has entities or latest values, even if nothing runs them.
     /// </summary>

@@ -10,7 +10,8 @@ namespace Gossip.Actors.Runtime;
 /// their terms when a topic is measured, and again before each deletion. Thread-safe.
 /// </summary>
 internal sealed class SharedHolds(
-    NodeContext node, OtherSeats seats, NodeFacts facts, CarriedTopics topics) : ISharedHolds
+    NodeContext node, OtherSeats seats, NodeFacts facts, CarriedTopics topics)
+    : ISharedHolds, ITopicConsumer
 {
     private readonly SharedStore _store = seats.Store;
     private readonly ConcurrentDictionary<TopicId, TopicTerms> _terms = new();
@@ -28,24 +29,29 @@ internal sealed class SharedHolds(
 
     public bool IsBounded(TopicId topic) => Find(topic)?.Limits.IsBounded == true;
 
-    public (SharedLimits Limits, bool IsHeld) FindMeasured(TopicId topic) =>
-        _measurements.GetValueOrDefault(topic) is not { } measured ? (SharedLimits.None, false)
-
-        // This node's clock decides which messages have expired.
-        : seats.ConfirmsClock ? (measured.Limits, measured.IsHeld)
-        : (measured.Limits with { DeletesExpired = false }, measured.IsHeld);
-
-    public bool HasTurn(TopicId topic)
+    public SharedMeasurement Describe(Signal.StorageMeasured measured)
     {
         var now = Math.Max(0, node.Now.UnixMilliseconds - _store.Clock.Lead);
         var interval = (long)Math.Ceiling(node.Options.Retention.SweepInterval.TotalMilliseconds);
-        return Find(topic)?.HasTurn(now / interval) == true;
+        var last = _measurements.GetValueOrDefault(measured.Topic);
+        var limits = last?.Limits ?? SharedLimits.None;
+        return new(
+            // This node's clock decides which messages have expired.
+            seats.ConfirmsClock ? limits : limits with { DeletesExpired = false },
+            last?.IsHeld == true,
+            Find(measured.Topic)?.HasTurn(now / interval) == true,
+            measured.Segments.Select(each => each.Log.Author).Distinct().Where(IsSeat).ToHashSet());
     }
 
-    public bool NeedsHistory(TopicName name) => !name.IsInMemory && topics.Find(name) is { } topic
-        && (Find(topic.Id) is not { Own: not null } terms || terms.MayBeReplayedByOthers
-            || (facts.FirstCopies.ContainsKey(topic.Id)
-                && terms.IsWantedBeyond(topics.LimitsOf(topic.Id)?.Sparing ?? default)));
+    /// <summary>
+    /// Whether another seat may replay a topic, or wants what this node's limits would skip in a
+    /// first copy.
+    /// </summary>
+    public bool Replays(TopicName topic) =>
+        !topic.IsInMemory && topics.Find(topic) is { Id: var id }
+        && (Find(id) is not { Own: not null } terms || terms.MayBeReplayedByOthers
+            || (facts.FirstCopies.ContainsKey(id)
+                && terms.IsWantedBeyond(topics.LimitsOf(id)?.Sparing ?? default)));
 
     public async Task PrepareAsync(TopicRef topic, CancellationToken stop)
     {

@@ -22,7 +22,7 @@ internal sealed class ManyLogs : Scenario
         owner.Govern(topic, new PolicyCommand.Invite(writer.Did, true, 0, ""));
         owner.Govern(topic, new PolicyCommand.Invite(late.Did, false, 0, ""));
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        writer.RiskOf = _ => new() { ReadPeers = () => [], IsLossKnown = () => false };
+        writer.RiskOf = _ => new();
         cluster.Partition(writer.Number);
         for (var i = 0; i < Logs; i++)
         {

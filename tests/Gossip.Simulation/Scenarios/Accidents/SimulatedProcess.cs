@@ -41,13 +41,10 @@ internal sealed class SimulatedProcess
     public void Start(bool asksPeers)
     {
         var stored = Node.Topics.Select(topic => topic.Id).ToHashSet();
-        var risk = new RollbackRisk
-        {
-            ReadPeers = () => Node.Record.Peers.All,
-            IsLossKnown = () => _hasRolledBack,
-        };
+        Node.ReadFacts =
+            () => new() { Peers = Node.Record.Peers.All, IsRecovering = _hasRolledBack };
         var guards = asksPeers && Mutation is not UnconfirmedLogs;
-        Node.RiskOf = topic => guards && stored.Contains(topic) ? risk : null;
+        Node.RiskOf = topic => guards && stored.Contains(topic) ? new() : null;
         Contact = Contact with { ResumedAt = Now.Elapsed };
         Node.Start();
     }

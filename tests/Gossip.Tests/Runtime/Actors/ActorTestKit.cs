@@ -49,7 +49,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         var effects = new EffectRunner(Node, Store, Outputs, Topics, connections, []);
         Machines = new(effects.Router);
         Calls = new(effects.Router, Outputs.Calls, Storage);
-        var rollbacks = new RollbackWatch(Node, Outputs.Facts, Store);
+        var rollbacks = new RollbackWatch(Node, Store);
         var peers = new NoPeers();
         var keys = new PublishKeyRecovery(
             Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, rollbacks, peers);

@@ -16,7 +16,8 @@ public sealed class SharedGapTests
         var log = new TestLog(Name, 1);
         TopicState topic = new(new() { Topic = log.Topic, Name = Name, IsShared = true });
         UnavailableSlotSearch search = new(Patience, topic);
-        PullScheduler pulls = new(topic, new GossipOptions(), lanes: null!);
+        PullScheduler pulls =
+            new(topic, new(), lanes: null!, new(topic, new()), _ => false, _ => false);
         Link peer = new(1);
         Hold(10);
         search.Note(peer, [new(log.Id, new(10, 10, IntervalSet.Empty), 0, null, 0)], After(0));
