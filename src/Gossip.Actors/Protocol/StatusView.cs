@@ -206,7 +206,7 @@ public sealed record PolicyView(
     internal ImmutableArray<InvitationId> RevokedInvitations { get; init; } = [];
 
     internal static PolicyView Of(Permissions permissions, Did self) =>
-        Of(permissions, self, permissions.SeatOf(self)) with
+        Of(permissions, self, permissions.DelegationOf(self)) with
         {
             IsCheckpointer = permissions.Checkpointer?.Equals(self)
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
@@ -265,7 +265,7 @@ public sealed record PolicyView(
     /// <summary>Explains why this node no longer owns the topic; null if it lost nothing.</summary>
     internal static string? LostOwnershipOf(Permissions permissions, Did self) =>
         permissions.Readers.Allow(self) ? null
-        : permissions.ReplacedSeatOf(self) is not null
+        : permissions.ReplacedDelegationOf(self) is not null
             ? "A successor has taken over this topic, so this node no longer reads or writes it. "
                 + "Revoking the successor makes this node the owner again, and withdraws what the "
                 + "successor and those whom it invited have written since."

@@ -86,11 +86,11 @@ public sealed class PolicyOrderTests
             _random = random;
             (_owner, var founding) = PolicyWriter.Found(new(1));
             Entries.Add(founding);
-            _grants.Add(new(InvitationId.None, 1, IsSeat: true, InvitationId.None));
-            _grants.Add(new(PolicyWriter.AdmissionOf(founding), 1, IsSeat: false, default));
+            _grants.Add(new(InvitationId.None, 1, Governs: true, InvitationId.None));
+            _grants.Add(new(PolicyWriter.AdmissionOf(founding), 1, Governs: false, default));
             for (var step = 0; step < Steps; step++)
             {
-                Entries.Add(Next(Pick(_grants.FindAll(g => g.IsSeat == (step % 3 != 2)))));
+                Entries.Add(Next(Pick(_grants.FindAll(g => g.Governs == (step % 3 != 2)))));
             }
         }
 
@@ -109,7 +109,7 @@ public sealed class PolicyOrderTests
                 prev = Entries.Find(entry => entry.Id == prev.Header.Prev); // A fork.
             }
 
-            if (!by.IsSeat)
+            if (!by.Governs)
             {
                 return author.Publish($"{Entries.Count}", prev, by.Id);
             }
@@ -152,5 +152,5 @@ public sealed class PolicyOrderTests
     }
 
     /// <summary>An invitation or appointment, and the delegation that signed it.</summary>
-    private sealed record Grant(InvitationId Id, int Key, bool IsSeat, InvitationId Above);
+    private sealed record Grant(InvitationId Id, int Key, bool Governs, InvitationId Above);
 }

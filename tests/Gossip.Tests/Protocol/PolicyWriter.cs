@@ -38,7 +38,7 @@ internal sealed class PolicyWriter
 
     public PolicyWriter Other(SimulatedKeys keys) => new(keys, Topic);
 
-    /// <summary>The next change in a policy log; in the owner's, unless another seat is named.
+    /// <summary>The next change in a policy log; in the owner's, unless another one is named.
     /// </summary>
     public Entry Say(PolicyChange change, Entry? prev, InvitationId invitation = default) =>
         Write(invitation, prev, PolicyFormat.Encode(change), isPolicy: true);

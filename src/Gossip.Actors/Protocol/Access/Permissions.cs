@@ -20,8 +20,7 @@ namespace Gossip.Actors.Protocol;
 /// invitation, by which <see cref="RulingOn"/> judges it. The log is admitted if its author is the
 /// invited key or replaced that key, and refused if the invitation is void. It is unknown while a
 /// missing entry could still admit it. Revoking an invitation leaves its logs admitted, and sets
-/// the slots at which they end. In this class, a seat is a delegation, and is unrelated to a shared
-/// database. See "Policies" in Protocol/README.md.
+/// the slots at which they end. See "Policies" in Protocol/README.md.
 /// </para>
 /// </remarks>
 internal sealed class Permissions
@@ -79,7 +78,7 @@ internal sealed class Permissions
         }
 
         Owner = Delegations
-            .Where(s => IsSeated(s) && IsOwnership(s))
+            .Where(d => IsInForce(d) && IsOwnership(d))
             .SelectMany(Holders)
             .FirstOrDefault(_founder);
         Readers = IsUnreadable
@@ -124,8 +123,8 @@ internal sealed class Permissions
     public IEnumerable<Did> RotatedWriters => _keySuccession.IsEmpty || IsUnreadable ? [] :
         from grant in _invitations.Where(i => i.Value.Writes && !IsRevoked(i.Key))
             .Select(i => (Invitation: i.Key, i.Value.Author))
-            .Concat(Delegations.Where(seat => IsSeated(seat) && Holders(seat).Any(HoldsOwners))
-                .Select(seat => (seat.Invitation, seat.Author)))
+            .Concat(Delegations.Where(d => IsInForce(d) && Holders(d).Any(HoldsOwners))
+                .Select(d => (d.Invitation, d.Author)))
         from key in _keySuccession.Authors(grant.Invitation, grant.Author)
         where _keySuccession.IsRotated(grant.Invitation, key)
         select key;
@@ -133,9 +132,9 @@ internal sealed class Permissions
     /// <summary>The keys of revoked writers and of replaced owners.</summary>
     public IEnumerable<FormerWriter> FormerWriters => _delegations is null ? [] :
     [
-        .. from seat in ReplacedSeats
-           from takeOver in _delegations.Revocations.Replacing(seat.Invitation)
-           from key in _keySuccession.Authors(seat.Invitation, seat.Author)
+        .. from delegation in ReplacedDelegations
+           from takeOver in _delegations.Revocations.Replacing(delegation.Invitation)
+           from key in _keySuccession.Authors(delegation.Invitation, delegation.Author)
            select new FormerWriter(key, takeOver.Entry.Header.Time, WasOwner: true),
         .. from invitation in _invitations
            where invitation.Value.Writes
@@ -156,20 +155,20 @@ internal sealed class Permissions
 
     /// <summary>Identities that may write policy now.</summary>
     public IEnumerable<Did> Governors =>
-        Delegations.Where(IsSeated).SelectMany(Holders).Distinct();
+        Delegations.Where(IsInForce).SelectMany(Holders).Distinct();
 
     /// <inheritdoc cref="CountedRevocations.IsAnyVoid"/>
     public bool IsAnyRevocationVoid => _delegations?.Revocations.IsAnyVoid == true;
 
     /// <summary>Former owners that a successor replaced.</summary>
-    public IEnumerable<Did> Replaced => ReplacedSeats.SelectMany(Holders);
+    public IEnumerable<Did> Replaced => ReplacedDelegations.SelectMany(Holders);
 
     /// <summary>What keys that may not read are told; null before the policy has come.</summary>
     public SuccessionNotices? Notices =>
         _delegations is null ? null : new(_delegations, _keySuccession);
 
-    private IEnumerable<PolicyDelegation> ReplacedSeats => Delegations.Where(s =>
-        _delegations!.IsTakenOver(s) && _delegations.IsAppointed(s) && !IsRevoked(s.Invitation));
+    private IEnumerable<PolicyDelegation> ReplacedDelegations => Delegations.Where(d =>
+        _delegations!.IsTakenOver(d) && _delegations.IsAppointed(d) && !IsRevoked(d.Invitation));
 
     /// <summary>All delegations, in force or not: the owner's first.</summary>
     private IEnumerable<PolicyDelegation> Delegations => _delegations?.All ?? [];
@@ -206,10 +205,10 @@ internal sealed class Permissions
 
     /// <summary>Appointments in force.</summary>
     public IEnumerable<(Did Author, PolicyRole Role, bool MayAct)> Appointed =>
-        from seat in Delegations
-        where seat.Role is not null && IsSeated(seat)
-        from holder in Holders(seat)
-        select (holder, seat.Role!.Value, MayAct(seat));
+        from delegation in Delegations
+        where delegation.Role is not null && IsInForce(delegation)
+        from holder in Holders(delegation)
+        select (holder, delegation.Role!.Value, MayAct(delegation));
 
     /// <summary>The owner and its successors, who are expected to hold all entries.</summary>
     public IEnumerable<Did> Custodians => Appointed
@@ -289,43 +288,43 @@ internal sealed class Permissions
     /// The delegation by which this identity writes policy, of several the one that permits most;
     /// null if none.
     /// </summary>
-    public PolicyDelegation? SeatOf(Did who) => SeatsOf(who).MinBy(s =>
-        (s.Role is not null, !MayAct(s), s.Role != PolicyRole.Successor, s.Invitation));
+    public PolicyDelegation? DelegationOf(Did who) => DelegationsOf(who).MinBy(d =>
+        (d.Role is not null, !MayAct(d), d.Role != PolicyRole.Successor, d.Invitation));
 
     /// <summary>
     /// The appointment by which this identity takes over, or has taken over; null if none.
     /// </summary>
-    public PolicyDelegation? SuccessionOf(Did who) => SeatsOf(who)
-        .Where(s => s.Role == PolicyRole.Successor)
-        .MinBy(s => (!MayAct(s), s.Invitation));
+    public PolicyDelegation? SuccessionOf(Did who) => DelegationsOf(who)
+        .Where(d => d.Role == PolicyRole.Successor)
+        .MinBy(d => (!MayAct(d), d.Invitation));
 
     /// <summary>
     /// The delegation in which a successor replaced this identity; null if none. By it the identity
     /// can still revoke that successor.
     /// </summary>
-    public PolicyDelegation? ReplacedSeatOf(Did who) =>
-        ReplacedSeats.FirstOrDefault(s => Holders(s).Contains(who));
+    public PolicyDelegation? ReplacedDelegationOf(Did who) =>
+        ReplacedDelegations.FirstOrDefault(d => Holders(d).Contains(who));
 
     /// <summary>Whether this identity was a successor that took over, and was revoked.</summary>
     public bool IsVoidedSuccessor(Did who) => OnceOwned(who) && !Owns(who);
 
     /// <summary>Whether this identity holds an appointment as successor, revoked or not.</summary>
     public bool IsSuccessor(Did who) =>
-        Delegations.Any(s => s.Role == PolicyRole.Successor && Holders(s).Contains(who));
+        Delegations.Any(d => d.Role == PolicyRole.Successor && Holders(d).Contains(who));
 
     /// <summary>
     /// Whether this key is or was the owner's, or took over from it and was not revoked.
     /// </summary>
     public bool Owns(Did who) =>
-        Delegations.Any(s => _delegations!.IsAuthor(s, who) && IsOwnership(s));
+        Delegations.Any(d => _delegations!.IsAuthor(d, who) && IsOwnership(d));
 
     /// <summary>Whether this is the founder's key, or one that replaced it.</summary>
     public bool IsFounder(Did who) =>
-        Delegations.Any(s => s.Role is null && _delegations!.IsAuthor(s, who));
+        Delegations.Any(d => d.Role is null && _delegations!.IsAuthor(d, who));
 
     /// <summary>As <see cref="Owns"/>, but a take-over that is void counts too.</summary>
-    public bool OnceOwned(Did who) => Delegations.Any(s => _delegations!.IsAuthor(s, who)
-        && (s.Role is null || _delegations.TakeOvers(s).Any()));
+    public bool OnceOwned(Did who) => Delegations.Any(d => _delegations!.IsAuthor(d, who)
+        && (d.Role is null || _delegations.TakeOvers(d).Any()));
 
     /// <summary>Whether the entry appoints somebody, revokes an appointee, or takes over.</summary>
     public bool ChangesDelegations(PolicyEntry entry) => entry.Change is PolicyChange.Appointment
@@ -359,7 +358,7 @@ internal sealed class Permissions
     [
         .. _invitations.Where(i => Holds(who, i.Key, i.Value.Author)).Select(i => i.Key)
             .Concat(Delegations
-                .Where(s => Holds(who, s.Invitation, s.Author)).Select(s => s.Invitation))
+                .Where(d => Holds(who, d.Invitation, d.Author)).Select(d => d.Invitation))
             .Order(),
     ];
 
@@ -370,9 +369,9 @@ internal sealed class Permissions
     public ImmutableArray<InvitationId> RevocableOf(Did who) =>
     [
         .. Delegations
-            .Where(s => s.Role is not null && Holders(s).Contains(who)
-                && !_delegations!.Revocations.Against(s.Invitation).Any(r => r.IsMarked))
-            .Select(s => s.Invitation)
+            .Where(d => d.Role is not null && Holders(d).Contains(who)
+                && !_delegations!.Revocations.Against(d.Invitation).Any(r => r.IsMarked))
+            .Select(d => d.Invitation)
             .Union(AdmissionsOf(who))
             .Order(),
     ];
@@ -383,7 +382,7 @@ internal sealed class Permissions
     /// </summary>
     public IEnumerable<InvitationId> RotatesUnder(Did who) =>
         IsPublic ? [InvitationId.None]
-        : HoldsOwners(who) || ReplacedSeatOf(who) is { Role: null }
+        : HoldsOwners(who) || ReplacedDelegationOf(who) is { Role: null }
             ? AdmissionsOf(who).Append(OwnersAdmission)
         : AdmissionsOf(who);
 
@@ -425,10 +424,10 @@ internal sealed class Permissions
         return max == 0 ? Dot.SeqMax : max;
     }
 
-    private IEnumerable<PolicyDelegation> SeatsOf(Did who) =>
-        Delegations.Where(s => Holders(s).Contains(who) && IsSeated(s));
+    private IEnumerable<PolicyDelegation> DelegationsOf(Did who) =>
+        Delegations.Where(d => Holders(d).Contains(who) && IsInForce(d));
 
-    private bool IsSeated(PolicyDelegation delegation) => _delegations!.IsAppointed(delegation)
+    private bool IsInForce(PolicyDelegation delegation) => _delegations!.IsAppointed(delegation)
         && !IsRevoked(delegation.Invitation)
         && !_delegations.IsTakenOver(delegation);
 

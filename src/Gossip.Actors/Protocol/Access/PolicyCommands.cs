@@ -24,7 +24,7 @@ internal static class PolicyCommands
                 "A public topic has no owner and no policy. Use an owned topic instead.");
         }
 
-        if ((ReplacedSeatFor(wish, self, permissions) ?? permissions.SeatOf(self))
+        if ((ReplacedDelegationFor(wish, self, permissions) ?? permissions.DelegationOf(self))
             is not { } delegation)
         {
             return Refusal(PolicyView.LostOwnershipOf(permissions, self)
@@ -80,10 +80,10 @@ internal static class PolicyCommands
     /// <summary>
     /// The delegation by which a replaced owner revokes a successor; null for any other command.
     /// </summary>
-    public static PolicyDelegation? ReplacedSeatFor(
+    public static PolicyDelegation? ReplacedDelegationFor(
         PolicyCommand wish, Did self, Permissions permissions) =>
         wish is PolicyCommand.Revoke(var who) && permissions.IsSuccessor(who)
-            ? permissions.ReplacedSeatOf(self)
+            ? permissions.ReplacedDelegationOf(self)
             : null;
 
     private static PolicyAnswer Invite(PolicyCommand.Invite wish, Permissions permissions)

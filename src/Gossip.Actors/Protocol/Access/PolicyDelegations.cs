@@ -8,7 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class PolicyDelegations
 {
-    private readonly Dictionary<InvitationId, PolicyDelegation> _seats = [];
+    private readonly Dictionary<InvitationId, PolicyDelegation> _byInvitation = [];
     private readonly ILookup<InvitationId, PolicyEntry> _entries;
     private readonly ILookup<InvitationId, PolicyEntry> _takeOvers;
     private readonly Dictionary<LogId, long> _forks;
@@ -32,7 +32,7 @@ internal sealed class PolicyDelegations
             [new(founding.Log.Author, InvitationId.None, null, null)]);
         while (waiting.TryDequeue(out var delegation))
         {
-            if (!_seats.TryAdd(delegation.Invitation, delegation)
+            if (!_byInvitation.TryAdd(delegation.Invitation, delegation)
                 || delegation.Role == PolicyRole.Delegate)
             {
                 continue;
@@ -48,7 +48,7 @@ internal sealed class PolicyDelegations
             }
         }
 
-        _takeOvers = _seats.Values.SelectMany(FindTakeOvers).ToLookup(e => e.Log.Invitation);
+        _takeOvers = _byInvitation.Values.SelectMany(FindTakeOvers).ToLookup(e => e.Log.Invitation);
         Revocations = new(this);
     }
 
@@ -59,9 +59,10 @@ internal sealed class PolicyDelegations
 
     /// <summary>All delegations, in force or not: the owner's first.</summary>
     public IEnumerable<PolicyDelegation> All =>
-        _seats.Values.OrderBy(s => (s.Role is not null, s.Invitation));
+        _byInvitation.Values.OrderBy(s => (s.Role is not null, s.Invitation));
 
-    public PolicyDelegation? Find(InvitationId invitation) => _seats.GetValueOrDefault(invitation);
+    public PolicyDelegation? Find(InvitationId invitation) =>
+        _byInvitation.GetValueOrDefault(invitation);
 
     /// <summary>Whether its appointment counts, and those of all delegations above it.</summary>
     public bool IsAppointed(PolicyDelegation delegation) =>

@@ -21,7 +21,7 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
 
     /// <summary>The entries to offer to each key that is not among the readers.</summary>
     public ImmutableDictionary<Did, ImmutableArray<Entry>> ForOthersThan(ReadAccess readers) =>
-        delegations.All.SelectMany(seat => Of(seat).Concat(ForRevokedMembersOf(seat)))
+        delegations.All.SelectMany(each => Of(each).Concat(ForRevokedMembersOf(each)))
             .Where(notice => !readers.Allow(notice.To))
             .GroupBy(notice => notice.To, notice => notice.Entry)
             .ToImmutableDictionary(
@@ -36,12 +36,12 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
     public bool Accepts(Entry entry, EntryValidator rules)
     {
         var (log, isRotation) = (entry.Header.Log, entry.Header.Statement is not null);
-        var seat = delegations.Find(
+        var delegation = delegations.Find(
             log.Invitation == delegations.OwnersAdmission ? InvitationId.None : log.Invitation);
-        if (seat is { Role: not PolicyRole.Delegate } && PrecedesItsRevokers(seat))
+        if (delegation is { Role: not PolicyRole.Delegate } && PrecedesItsRevokers(delegation))
         {
-            return keys.Holders(log.Invitation, seat.Author).Contains(log.Author)
-                && (isRotation || (rules.RefusalOf(entry) is null && CanCount(seat, entry)));
+            return keys.Holders(log.Invitation, delegation.Author).Contains(log.Author)
+                && (isRotation || (rules.RefusalOf(entry) is null && CanCount(delegation, entry)));
         }
 
         return isRotation && delegations.All.Where(IsRevokedSuccessor).SelectMany(GrantsOf)
@@ -50,28 +50,28 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
                 && keys.Authors(grant.Id, grant.To).Count < RotatedKeysMax);
     }
 
-    private bool CanCount(PolicyDelegation seat, Entry entry) =>
+    private bool CanCount(PolicyDelegation delegation, Entry entry) =>
         PolicyEntry.Of(entry) is { Change: PolicyChange.Appointment } or { Revoked.IsEmpty: false }
-        || delegations.Entries(seat).Any(held => held.Entry.Dot == entry.Dot);
+        || delegations.Entries(delegation).Any(held => held.Entry.Dot == entry.Dot);
 
-    private IEnumerable<(Did To, Entry Entry)> Of(PolicyDelegation seat)
+    private IEnumerable<(Did To, Entry Entry)> Of(PolicyDelegation delegation)
     {
         var replaced =
-            from to in keys.Holders(seat.Invitation, seat.Author)
-            where delegations.IsTakenOver(seat)
-                || (seat.Role == PolicyRole.Successor && !delegations.IsAppointed(seat))
-            let notice = EndsFrom(seat).SelectMany(WithProof).Concat(Revocations)
-            from entry in IsReplacedOwner(seat) ? notice.SelectMany(WithEarlier) : notice
+            from to in keys.Holders(delegation.Invitation, delegation.Author)
+            where delegations.IsTakenOver(delegation)
+                || (delegation.Role == PolicyRole.Successor && !delegations.IsAppointed(delegation))
+            let notice = EndsFrom(delegation).SelectMany(WithProof).Concat(Revocations)
+            from entry in IsReplacedOwner(delegation) ? notice.SelectMany(WithEarlier) : notice
             select (to, entry);
         return replaced.Concat(
-            from entry in RevocationsOf(seat)
-            from grant in GrantsOf(seat)
+            from entry in RevocationsOf(delegation)
+            from grant in GrantsOf(delegation)
             from to in keys.Holders(grant.Id, grant.To)
             select (to, entry));
     }
 
-    private IEnumerable<(Did To, Entry Entry)> ForRevokedMembersOf(PolicyDelegation seat) =>
-        from grant in delegations.Entries(seat)
+    private IEnumerable<(Did To, Entry Entry)> ForRevokedMembersOf(PolicyDelegation delegation) =>
+        from grant in delegations.Entries(delegation)
         where grant.Change is PolicyChange.Invitation
         from revocation in delegations.Revocations.Against(grant.Invitation)
         from to in keys.Holders(grant.Invitation, grant.Grantee!)
@@ -82,10 +82,10 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
     /// The take-overs that end this delegation or one above it, and the entries that show a fork
     /// before one of their appointments.
     /// </summary>
-    private IEnumerable<PolicyEntry> EndsFrom(PolicyDelegation seat)
+    private IEnumerable<PolicyEntry> EndsFrom(PolicyDelegation delegation)
     {
-        var takeOvers = delegations.Revocations.Replacing(seat.Invitation);
-        return seat is { Appointer: { } above, Entry: { } appointment }
+        var takeOvers = delegations.Revocations.Replacing(delegation.Invitation);
+        return delegation is { Appointer: { } above, Entry: { } appointment }
             ? takeOvers.Concat(EndsFrom(above)).Concat(delegations.Entries(above).Where(entry =>
                 entry.Log == appointment.Log && entry.Seq <= appointment.Seq
                 && delegations.IsPastFork(entry)))
@@ -96,46 +96,49 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
     /// Whether only rivals that were appointed later have revoked it, or nobody. If it has revoked
     /// them too, it wins; both sides must be able to find that out.
     /// </summary>
-    private bool PrecedesItsRevokers(PolicyDelegation seat) =>
-        delegations.Revocations.Against(seat.Invitation).All(revocation =>
+    private bool PrecedesItsRevokers(PolicyDelegation delegation) =>
+        delegations.Revocations.Against(delegation.Invitation).All(revocation =>
             delegations.Find(revocation.Log.Invitation) is { Role: PolicyRole.Successor } rival
-            && (seat.Depth, seat.Invitation).CompareTo((rival.Depth, rival.Invitation)) < 0);
+            && (delegation.Depth, delegation.Invitation)
+                .CompareTo((rival.Depth, rival.Invitation)) < 0);
 
-    private bool IsReplacedOwner(PolicyDelegation seat) => delegations.IsTakenOver(seat)
-        && delegations.IsAppointed(seat) && !delegations.IsRevoked(seat.Invitation);
+    private bool IsReplacedOwner(PolicyDelegation delegation) => delegations.IsTakenOver(delegation)
+        && delegations.IsAppointed(delegation) && !delegations.IsRevoked(delegation.Invitation);
 
     /// <summary>
     /// The entry and those before it in its log, because nothing counts above a gap. Only a
     /// replaced owner is told that much: it could take the topic back and read them anyway.
     /// </summary>
     private IEnumerable<Entry> WithEarlier(Entry entry) =>
-        (delegations.Find(entry.Header.Log.Invitation) is { } seat ? delegations.Entries(seat) : [])
+        (delegations.Find(entry.Header.Log.Invitation) is { } by ? delegations.Entries(by) : [])
             .Where(earlier => earlier.Log == entry.Header.Log && earlier.Seq < entry.Header.Seq)
             .Select(earlier => earlier.Entry)
             .Append(entry);
 
-    private bool IsRevokedSuccessor(PolicyDelegation seat) =>
-        seat.Role == PolicyRole.Successor && delegations.IsRevoked(seat.Invitation);
+    private bool IsRevokedSuccessor(PolicyDelegation delegation) =>
+        delegation.Role == PolicyRole.Successor && delegations.IsRevoked(delegation.Invitation);
 
     /// <summary>A delegation's own appointment, and all that it has granted.</summary>
-    private IEnumerable<(InvitationId Id, Did To)> GrantsOf(PolicyDelegation seat) =>
-        delegations.Entries(seat).Where(grant => grant.Grantee is not null)
+    private IEnumerable<(InvitationId Id, Did To)> GrantsOf(PolicyDelegation delegation) =>
+        delegations.Entries(delegation).Where(grant => grant.Grantee is not null)
             .Select(grant => (grant.Invitation, grant.Grantee!))
-            .Append((seat.Invitation, seat.Author));
+            .Append((delegation.Invitation, delegation.Author));
 
-    private IEnumerable<Entry> RevocationsOf(PolicyDelegation seat) => IsRevokedSuccessor(seat)
-        ? delegations.Revocations.Against(seat.Invitation).SelectMany(WithProof)
-        : [];
+    private IEnumerable<Entry> RevocationsOf(PolicyDelegation delegation) =>
+        IsRevokedSuccessor(delegation)
+            ? delegations.Revocations.Against(delegation.Invitation).SelectMany(WithProof)
+            : [];
 
     /// <summary>The entry, and its signer's appointments, take-overs and rotations.</summary>
     private IEnumerable<Entry> WithProof(PolicyEntry entry)
     {
         yield return entry.Entry;
-        for (var seat = delegations.Find(entry.Log.Invitation); seat is not null;
-            seat = seat.Appointer)
+        for (var delegation = delegations.Find(entry.Log.Invitation); delegation is not null;
+            delegation = delegation.Appointer)
         {
-            var invitation = seat.Invitation;
-            var proof = delegations.TakeOvers(seat).Append(seat.Entry).OfType<PolicyEntry>()
+            var invitation = delegation.Invitation;
+            var proof = delegations.TakeOvers(delegation).Append(delegation.Entry)
+                .OfType<PolicyEntry>()
                 .Select(policy => policy.Entry)
                 .Concat(keys.All.Where(rotation => rotation.Header.Log.Invitation == invitation));
             foreach (var part in proof)

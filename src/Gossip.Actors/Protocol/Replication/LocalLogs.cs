@@ -246,8 +246,8 @@ internal sealed class LocalLogs(
     public (Entry Entry, ImmutableArray<Signal.Publish> Publishes)? SignAsReplaced(
         Signal.Govern asked, ClockReading now, Outbox outbox)
     {
-        if (PolicyCommands.ReplacedSeatFor(asked.Wish, author.Did, topic.Permissions)
-                is not { } seat
+        if (PolicyCommands.ReplacedDelegationFor(asked.Wish, author.Did, topic.Permissions)
+                is not { } delegation
             || PolicyCommands.Of(asked.Wish, author.Did, topic).Changes is not [var revocation])
         {
             return null;
@@ -255,7 +255,7 @@ internal sealed class LocalLogs(
 
         Renounce(outbox);
         var writer = new LogWriter(topic, author, isPolicy: true);
-        writer.Open(new(author.Did, _incarnation, seat.Invitation), outbox);
+        writer.Open(new(author.Did, _incarnation, delegation.Invitation), outbox);
         writer.Enqueue(PublishOf(revocation, asked.Call));
         return writer.Write(past: null, now, outbox);
     }
@@ -387,13 +387,13 @@ internal sealed class LocalLogs(
         ? new(author.Did, _incarnation, invitation)
         : null;
 
-    private LogId? PolicyLog => Seat is { } delegation
+    private LogId? PolicyLog => Delegation is { } delegation
         ? new(author.Did, _incarnation, delegation.Invitation)
         : null;
 
-    private PolicyDelegation? Seat =>
+    private PolicyDelegation? Delegation =>
         (_takesOver ? topic.Permissions.SuccessionOf(author.Did) : null)
-        ?? topic.Permissions.SeatOf(author.Did);
+        ?? topic.Permissions.DelegationOf(author.Did);
 
     /// <summary>Whether both logs are open and without a gap.</summary>
     private bool CanGoOn => new[] { ContentLog, PolicyLog }.All(log =>
