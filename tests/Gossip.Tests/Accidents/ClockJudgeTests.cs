@@ -111,11 +111,11 @@ public sealed class ClockJudgeTests
     [Fact]
     public void A_value_returns_when_the_clock_that_had_expired_it_is_set_back()
     {
-        var table = new LatestTable();
-        var changes = new List<bool>();
+        var changes = new Changes();
+        var table = new LatestTable(changes);
         var content = new Payload(default, [new(MessageExpiry.Header, $"{Today}")]);
         table.Offer(new("key", 1, default, 0, content));
-        table.Changed += (_, hadValue) => changes.Add(hadValue);
+        changes.Clear();
 
         table.Expire(Today + Hour);
         table.Expire(Today - Hour);
@@ -262,4 +262,12 @@ public sealed class ClockJudgeTests
                 Some.Author(index), null, new(offset, Today + offset, default), IsHub: false)),
         ],
         At(0));
+
+    /// <summary>Lists for each change whether its key had a value.</summary>
+    private sealed class Changes : List<bool>, LatestTable.IObserver
+    {
+        public void NoteChanged(string key, bool hadValue) => Add(hadValue);
+
+        public void NoteForgotten(string key) => Assert.Fail($"'{key}' was forgotten.");
+    }
 }

@@ -30,12 +30,15 @@ internal sealed class LatestReader
         _topic = topic;
         _elapsed = elapsed;
         Release = release;
+        Table = new(Watchers);
         State = new(Table);
     }
 
     public Lock Gate { get; } = new();
 
-    public LatestTable Table { get; } = new();
+    public LatestWatchers Watchers { get; } = new();
+
+    public LatestTable Table { get; }
 
     /// <summary>The state to which <see cref="Table"/> belongs.</summary>
     public LatestState State { get; private set; }

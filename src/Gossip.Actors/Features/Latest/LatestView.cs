@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class LatestView(
     NodeContext node, LatestReader reader, LatestFollower follower, CancellationToken closed)
 {
-    private readonly LatestWatchers _watchers = new(reader.Table);
+    private readonly LatestWatchers _watchers = reader.Watchers;
 
     private long Now => node.Clock.Judge().ExpiredBy;
 

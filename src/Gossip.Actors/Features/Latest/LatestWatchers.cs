@@ -7,21 +7,17 @@ namespace Gossip.Actors.Runtime;
 /// Notes for each watcher of a table which keys have changed. It keeps no values, so the memory for
 /// a slow watcher is bounded by the keys. All members need the lock of the table.
 /// </summary>
-internal sealed class LatestWatchers
+internal sealed class LatestWatchers : LatestTable.IObserver
 {
     private readonly List<Watcher> _all = [];
-
-    public LatestWatchers(LatestTable table)
-    {
-        table.Changed += NoteChanged;
-        table.Forgotten += key => _all.ForEach(watcher => watcher.NoteForgotten(key));
-    }
 
     public void Add(Watcher watcher) => _all.Add(watcher);
 
     public void Remove(Watcher watcher) => _all.Remove(watcher);
 
-    private void NoteChanged(string key, bool hadValue)
+    public void NoteForgotten(string key) => _all.ForEach(watcher => watcher.NoteForgotten(key));
+
+    public void NoteChanged(string key, bool hadValue)
     {
         foreach (var watcher in _all)
         {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>The winning write of each key, including deletions and expired values.</summary>
-internal sealed class LatestTable
+internal sealed class LatestTable(LatestTable.IObserver? observer = null)
 {
     private static readonly Comparer<(long Time, string Key)> ByTime =
         Comparer<(long Time, string Key)>.Create((one, other) => one.Time == other.Time
@@ -20,11 +20,13 @@ internal sealed class LatestTable
 
     private Dictionary<string, KeyedWrite> _winners = [];
 
-    /// <summary>Occurs with a key whose value has changed, and whether it had one.</summary>
-    public event Action<string, bool>? Changed;
+    public interface IObserver
+    {
+        void NoteChanged(string key, bool hadValue);
 
-    /// <summary>Occurs with a key of which not even a deletion is left.</summary>
-    public event Action<string>? Forgotten;
+        /// <summary>Notes a key of which not even a deletion is left.</summary>
+        void NoteForgotten(string key);
+    }
 
     public IReadOnlyCollection<KeyedWrite> Winners => _winners.Values;
 
@@ -101,7 +103,7 @@ internal sealed class LatestTable
             _expiring.Remove(next);
             _expired.Add(next);
             Values--;
-            Changed?.Invoke(next.Key, true);
+            observer?.NoteChanged(next.Key, true);
         }
 
         while (_expired.Count > 0 && _expired.Max is var last && last.Time > now)
@@ -109,7 +111,7 @@ internal sealed class LatestTable
             _expired.Remove(last);
             _expiring.Add(last);
             Values++;
-            Changed?.Invoke(last.Key, false);
+            observer?.NoteChanged(last.Key, false);
         }
     }
 
@@ -138,7 +140,7 @@ internal sealed class LatestTable
         MemoryBytes += (after?.MemoryBytes ?? 0) - (before?.MemoryBytes ?? 0);
         if (hadValue || hasValue)
         {
-            Changed?.Invoke(key, hadValue);
+            observer?.NoteChanged(key, hadValue);
         }
 
         if (before is null)
@@ -148,7 +150,7 @@ internal sealed class LatestTable
         else if (after is null)
         {
             _keys.Remove(key);
-            Forgotten?.Invoke(key);
+            observer?.NoteForgotten(key);
         }
     }
 }
