@@ -118,3 +118,15 @@ internal sealed record SeatHold(HoldKind Kind, ImmutableSortedDictionary<LogKey,
 
     public long FloorOf(LogId log) => Floors.GetValueOrDefault(LogKey.Of(log), 1);
 }
+
+/// <summary>What the store says about a seat that has a topic.</summary>
+internal readonly record struct SeatTermsRow(long Seat, string Application, SeatTerms? Terms);
+
+/// <summary>A seat that has a topic.</summary>
+/// <param name="Id">Its number.</param>
+/// <param name="Application">Its application.</param>
+/// <param name="IsRunning">Whether an instance may be reading the topic in it.</param>
+/// <param name="Terms">Null if its instance has not stored any, or not yet.</param>
+/// <param name="Stored">The terms that are stored, also by an earlier instance.</param>
+internal sealed record TopicSeat(
+    long Id, string Application, bool IsRunning, SeatTerms? Terms, SeatTerms? Stored);

@@ -147,15 +147,3 @@ internal sealed class TopicTerms
                 .OrderBy(seat => (seat.Terms is null, _view.List.Find(seat.Id)!.SinceUse, seat.Id))
                 .Take(1);
 }
-
-/// <summary>What the store says about a seat that has a topic.</summary>
-internal readonly record struct SeatTermsRow(long Seat, string Application, SeatTerms? Terms);
-
-/// <summary>A seat that has a topic.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Application">Its application.</param>
-/// <param name="IsRunning">Whether an instance may be reading the topic in it.</param>
-/// <param name="Terms">Null if its instance has not stored any, or not yet.</param>
-/// <param name="Stored">The terms that are stored, also by an earlier instance.</param>
-internal sealed record TopicSeat(
-    long Id, string Application, bool IsRunning, SeatTerms? Terms, SeatTerms? Stored);

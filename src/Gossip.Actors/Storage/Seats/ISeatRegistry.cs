@@ -74,6 +74,7 @@ internal sealed record SeatUser(
     {
         Application = seat.Application,
         Region = Region,
+        Format = Seat.OneStoreFormat,
     };
 }
 

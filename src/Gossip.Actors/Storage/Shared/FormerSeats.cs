@@ -21,7 +21,16 @@ internal static class FormerSeats
     public static bool CanDelete(SqlSession session, Seat seat, long own) => session.Scalar(
         "SELECT 1 FROM seat_topics j WHERE seat = ?1 AND NOT EXISTS("
         + "SELECT 1 FROM seat_topics own WHERE own.seat = ?2 AND own.number = j.number) LIMIT 1",
-        seat.Id, own) is null && !SeatConsumers.IsNeeded(session, seat, own);
+        seat.Id, own) is null && !IsNeeded(session, seat, own);
+
+    /// <summary>
+    /// Whether a vacant seat of this application must be kept, because it has pending side effects,
+    /// or something that the own seat would copy at its next start.
+    /// </summary>
+    public static bool IsNeeded(SqlSession session, Seat seat, long own) =>
+        SeatEffects.ArePending(session, seat)
+        || SeatSubscriptions.IsFurther(session, seat.Id, own)
+        || SeatActors.IsFurther(session, seat.Id, own);
 
     /// <summary>Lists the topics in which a seat has the progress of a group.</summary>
     public static List<TopicId> ReadTopicsWithGroups(SqlSession session, long seat) =>

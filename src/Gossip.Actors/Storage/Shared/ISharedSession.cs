@@ -81,4 +81,7 @@ internal sealed record SharedSeat(
 
     /// <summary>The region of its instance, which is empty if that has none.</summary>
     public string Region { get; init; } = "";
+
+    /// <summary>The format that the seat records in <c>meta</c>.</summary>
+    public int Format { get; init; }
 }

@@ -1,5 +1,3 @@
-using Gossip.Actors.Protocol;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -66,15 +64,6 @@ internal static class SeatConsumers
     public static void Copy(SqlSession session, long own, long topic) =>
         Plan(session, own, [topic], ReadHistories(session, "number = ?1", topic))
             .ForEach(change => change());
-
-    /// <summary>
-    /// Whether a vacant seat of this application must be kept, because it has pending side effects,
-    /// or something that the own seat would copy at its next start.
-    /// </summary>
-    public static bool IsNeeded(SqlSession session, Seat seat, long own) =>
-        SeatEffects.ArePending(session, seat)
-        || SeatSubscriptions.IsFurther(session, seat.Id, own)
-        || SeatActors.IsFurther(session, seat.Id, own);
 
     /// <summary>
     /// Readers hide a retry only if its author is a known member. They begin before any peer has

@@ -61,7 +61,7 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
                 + "used");
         writing.Transact(() =>
         {
-            writing.SetMeta("schema", $"{Seat.OneStoreFormat}");
+            writing.SetMeta("schema", $"{((ISharedSession)writing).Seat.Format}");
             writing.SetMeta(MarkKey, run.Mark);
         });
         SeatConsumers.Start(writing);

@@ -324,7 +324,7 @@ public sealed class SeatConsumerTests(PostgresServer server) : IClassFixture<Pos
         await Cluster.UntilAsync(async () => !await IsNeededAsync(), () => "It is still needed.");
 
         Task<bool> IsNeededAsync() => StoreOf(running).Writer.WithAsync(
-            (session, _) => SeatConsumers.IsNeeded(session, vacant, SeatOf(running)), default);
+            (session, _) => FormerSeats.IsNeeded(session, vacant, SeatOf(running)), default);
     }
 
     [StoreFact]
