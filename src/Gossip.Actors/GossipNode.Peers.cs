@@ -11,7 +11,7 @@ public sealed partial class GossipNode
     internal Transport.ITransport PeerTransport => _node.Setup.Resources.Transport;
 
     /// <summary>Null unless the node has a seat in a shared database.</summary>
-    internal Remoting.ISeatAdmission? SeatAdmission => _node.Setup.Resources.Lease;
+    internal Remoting.ISeatAdmission? SeatAdmission => _node.Setup.Seat?.Lease;
 
     internal SeatView? SeatView => Seats?.Others.View;
 

@@ -32,13 +32,14 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
     private GossipSetup(
         NodeResources resources,
+        SeatSetup? seat,
         GossipOptions options,
         GossipDependencies parts,
         bool isOwn,
         NodeClock clock,
         StageWatch stages)
     {
-        Stages = stages;
+        (Stages, Seat) = (stages, seat);
         (Resources, Options, Parts, IsOwn, Clock) = (resources, options, parts, isOwn, clock);
         _end = new(() => resources.DisposeAsync().AsTask());
         var isInMemory = StoreFeatures.Of(resources.Store).IsInMemory;
@@ -68,7 +69,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 Time = clock.Source,
                 IsHub = options.Preset == GossipPreset.Hub,
             },
-            Membership.Of(options, SeatHandshake.Of(resources.Lease)),
+            Membership.Of(options, SeatHandshake.Of(seat?.Lease)),
             options,
             clock)
         {
@@ -85,6 +86,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         .WithFallback(NodeSystem.RemotingOf(Options));
 
     internal NodeResources Resources { get; }
+
+    /// <summary>Null unless the node runs in a seat of a shared database.</summary>
+    internal SeatSetup? Seat { get; }
 
     internal GossipOptions Options { get; }
 
@@ -169,18 +173,18 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         ThrowIfAny([.. AkkaSettings.RefusalsOf(isOwn ? parts.Akka : "")]);
         var stages = new StageWatch(time, parts.StartLogger ?? NullLogger.Instance);
         using var measurement = stages.Begin(StartStage.Open);
-        var began = time.GetTimestamp();
+        var (began, seat) = (time.GetTimestamp(), SeatSetup.For(options, parts, time));
         try
         {
             ThrowIfAny(
-                await StartRefusals.FindAsync(options, parts, time, stop).ConfigureAwait(false));
+                await StartRefusals.FindAsync(options, parts, seat, stop).ConfigureAwait(false));
         }
         catch (StoreException e)
         {
             throw CallErrors.Of(e);
         }
 
-        var resources = await NodeResources.PrepareAsync(options, parts, isOwn, time, stop)
+        var resources = await NodeResources.PrepareAsync(options, parts, seat, isOwn, time, stop)
             .ConfigureAwait(false);
         try
         {
@@ -189,7 +193,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 ? options with { DataDirectory = null, EphemeralDisk = false }
                 : options;
             var clock = new NodeClock(time) { Preparation = time.GetElapsedTime(began) };
-            return new(resources, used, parts, isOwn, clock, stages);
+            return new(resources, seat, used, parts, isOwn, clock, stages);
         }
         catch (GossipException)
         {

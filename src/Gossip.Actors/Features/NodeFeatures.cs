@@ -18,7 +18,7 @@ internal sealed class NodeFeatures
         var (topics, publisher) = (core.Administration.Topics, messaging.Publisher);
         var (resources, peers) = (core.Setup.Resources, core.Peers);
 
-        var others = OtherSeats.Add(frame, resources.Lease, conditions);
+        var others = OtherSeats.Add(frame, core.Setup.Seat?.Lease, conditions);
         TopicActors = TopicActors.Build(frame, messaging, topics, conditions);
         Latest = LatestTopics.Build(frame, conditions, core.Gates, publisher, TopicActors.AreIn);
         MemberTopics.AddTo(frame, topics, Latest);
@@ -35,12 +35,11 @@ internal sealed class NodeFeatures
         Removal = new(
             frame, topics, publisher, TopicActors, Groups, core.Copies, Latest, Withdrawals);
         Seats = SeatUpkeep.Add(
-            frame, others, resources.SeatTransport, peers, topics, Removal.Leaving, Latest,
+            frame, others, core.Setup.Seat?.Transport, peers, topics, Removal, TopicActors, Latest,
             Groups.Directory);
         Viewer?.AddTo(frame, publisher, topics, Removal.Leaving, Groups, resources.Signer);
         HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster, others);
         Growth = UnlimitedGrowth.Build(frame, Latest);
-        SeatRetention.AddTo(frame, others, TopicActors, Latest, Groups.Directory, Removal.Checks);
 
         // These are built on the public API.
         ConsumerGroups = new(node, frame.Node, frame.Storage, frame.Topics, Groups);

@@ -18,6 +18,14 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>The full path.</summary>
     public string Path { get; }
 
+    /// <summary>Returns the file that shows a node's own store in a directory, if there is one.
+    /// </summary>
+    public static string? FindStoreIn(string directory)
+    {
+        string[] marks = [SqliteStore.FileName, PostgresStore.EpochFileName];
+        return Array.Find(marks, name => File.Exists(System.IO.Path.Combine(directory, name)));
+    }
+
     /// <summary>
     /// Creates the directory for its owner alone when it is missing, and locks it.
     /// </summary>

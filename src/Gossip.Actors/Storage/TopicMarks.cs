@@ -143,6 +143,7 @@ internal sealed class TopicMarks(IEntryStore store, TopicId topic)
     /// <exception cref="StoreException">The store cannot be used.</exception>
     public async Task ReplaceAsync(string prefix, string[] wanted, CancellationToken stop)
     {
+        Invariant.Holds(IsHidden(prefix), "a prefix never removes the subscriptions of a user");
         var stored = await ReadAsync(prefix, stop).ConfigureAwait(false);
         foreach (var text in wanted.Except(stored))
         {

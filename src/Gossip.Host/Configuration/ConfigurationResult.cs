@@ -42,7 +42,8 @@ internal sealed record ConfigurationResult(
         var parts = new GossipDependencies { DatabaseWait = TimeSpan.Zero };
         try
         {
-            var refusals = await StartRefusals.FindAsync(options, parts, time, stop);
+            await using var seat = SeatSetup.For(options, parts, time);
+            var refusals = await StartRefusals.FindAsync(options, parts, seat, stop);
             var excused = StartRefusals.FindFlawedNames(options).Except(refusals);
             return this with
             {

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Host.Configuration;
 
@@ -25,7 +24,7 @@ internal static class SeatDirectory
     private static bool IsUnusable(string directory)
     {
         // The start must still refuse a directory with a store, whose messages it would not read.
-        if (SeatSetup.FindStoreIn(directory) is not null || IsClosed(directory))
+        if (DataDirectory.FindStoreIn(directory) is not null || IsClosed(directory))
         {
             return false;
         }

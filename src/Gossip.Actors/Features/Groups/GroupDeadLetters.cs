@@ -88,6 +88,7 @@ internal sealed class GroupDeadLetters(
     {
         Topic = TopicOf(group).Name.Value,
         NextChange = () => watermarks.NextMove(TopicOf(group).Id),
+        ServesViewers = true,
         EndsOn = e => e is GossipException { Code: GossipErrorCodes.TopicUnknown },
     });
 

@@ -183,6 +183,7 @@ internal sealed class OldSeats(ImportSession session, SeatUser user)
     /// </summary>
     public bool TryDrop(Seat seat, string stamp)
     {
+        Invariant.Holds(seat.Format < Seat.OneStoreFormat, "only an old seat has tables to drop");
         var isDropped = false;
         session.Transact(() =>
         {

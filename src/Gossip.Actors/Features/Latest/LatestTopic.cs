@@ -44,6 +44,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         var upkeep = Describe("update its state", UpdateAsync) with
         {
             NextChange = () => Task.WhenAny(parts.Watermarks.NextMove(topic.Id), _compactionDue),
+            ServesViewers = true,
         };
         _upkeep = parts.Jobs.Start(upkeep, _closing.Token);
     }

@@ -14,13 +14,6 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
     /// <summary>Instances renew their seats, and look for messages, as often.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The jobs that write nothing and that a viewer needs. A new job does not run.
-    /// </summary>
-    private static readonly string[] ReadingJobs =
-    [
-        "database-view", "store-poll", "topic-conditions", "dead-letter-index", "latest-values",
-    ];
-
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<TopicId, ViewedTopic> _shown = [];
     private volatile HashSet<Did> _seatKeys = [];
@@ -38,9 +31,7 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
 
     /// <summary>Replaces a job that may write with one that ends at once.</summary>
     public static Job Restrict(Job job) =>
-        ReadingJobs.Contains(job.Name) && job.Owner is null
-            ? job
-            : new(job.Name, job.Failure, _ => Task.CompletedTask);
+        job.ServesViewers ? job : new(job.Name, job.Failure, _ => Task.CompletedTask);
 
     public void AddTo(
         NodeFrame frame, Publisher publisher, TopicAdministration administration,
@@ -59,6 +50,7 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
             FirstDelay = Interval,
             Interval = Interval,
             RetryDelay = Interval,
+            ServesViewers = true,
         });
         StorePoll.AddTo(frame, store, mergeGroups: null);
 

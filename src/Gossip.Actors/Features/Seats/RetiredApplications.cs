@@ -108,6 +108,7 @@ internal sealed partial class RetiredApplications(
     /// </summary>
     private async Task EmptyAsync(Seat seat, List<TopicRef> topics, CancellationToken stop)
     {
+        Invariant.Holds(seat.Id != lease.Own.Id, "an instance never empties its own seat");
         var taken = seat.Format < Seat.OneStoreFormat
             ? null
             : await lease.Registry.TryTakeAsync(seat, SeatUse.Borrow, stop).ConfigureAwait(false)

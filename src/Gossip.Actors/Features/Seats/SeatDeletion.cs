@@ -106,6 +106,9 @@ internal sealed class SeatDeletion(
     /// <summary>The list keeps a seat that has been used since it was seen.</summary>
     private async Task TryDeleteAsync(Seat seat, CancellationToken stop)
     {
+        Invariant.Holds(seat.Id != lease.Own.Id, "an instance never deletes its own seat");
+        Invariant.Holds(
+            seat.Application == lease.Application, "only its own application deletes a seat");
         if (!await store.AskAsync(s => FormerSeats.CanDelete(s, seat, lease.Own.Id), stop)
                 .ConfigureAwait(false)
             || !await TrySaveGroupsAsync(seat, stop).ConfigureAwait(false)

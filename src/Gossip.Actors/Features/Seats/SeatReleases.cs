@@ -107,6 +107,7 @@ internal sealed class SeatReleases(
             return stored;
         }
 
+        Invariant.Holds(handled.Position <= lowest, "actors release only what all have handled");
         await actors.SaveAsync(topic).ConfigureAwait(false);
         _releases[topic] = release with { SavedAt = node.Now.Elapsed };
         shared.AwaitedSnapshots.TryRemove(topic, out _);

@@ -35,14 +35,10 @@ internal sealed class SeatRetention(
         && topics.FindJoined(topic.Id) is not null && topics.LimitsOf(topic.Id) is not null);
 
     public static void AddTo(
-        NodeFrame frame, OtherSeats? seats, TopicActors actors, LatestTopics latest,
+        NodeFrame frame, OtherSeats seats, TopicActors actors, LatestTopics latest,
         GroupDirectory groups, RemovalChecks removals)
     {
-        if (seats is not { Store: var store, Holds: var shared })
-        {
-            return;
-        }
-
+        var (store, shared) = (seats.Store, seats.Holds);
         var (node, facts, topics, outputs) = (frame.Node, frame.Facts, frame.Topics, frame.Outputs);
         store.Clock.NodeClock = node.Clock;
         store.Clock.Grace = node.Options.Retention.ClockGrace;

@@ -32,8 +32,8 @@ internal sealed class SeatUpkeep(
 
     public static SeatUpkeep? Add(
         NodeFrame frame, OtherSeats? others, SeatTransport? transport,
-        PeerAdministration administration, TopicAdministration joining, TopicLeaving leaving,
-        LatestTopics latest, GroupDirectory groups)
+        PeerAdministration administration, TopicAdministration joining, RemovalParts removal,
+        TopicActors actors, LatestTopics latest, GroupDirectory groups)
     {
         if (others is not { Lease: var lease, Store: var store, CatchUp: var catchUp })
         {
@@ -41,6 +41,7 @@ internal sealed class SeatUpkeep(
         }
 
         var (node, facts, all, dialer) = (frame.Node, frame.Facts, frame.Topics, frame.Dialer);
+        var leaving = removal.Leaving;
         var watch = new SeatWatch(node, lease, others, frame.Storage, facts, all, latest, dialer);
         var topics = new ApplicationTopics(frame, store, lease, watch, joining, leaving, latest)
         {
@@ -64,6 +65,7 @@ internal sealed class SeatUpkeep(
         StorePoll.AddTo(frame, store, catchUp.MergeGroupsAsync);
         seats.Deletion.AddToNode();
         StrandedMessages.AddTo(frame, others);
+        SeatRetention.AddTo(frame, others, actors, latest, groups, removal.Checks);
         return seats;
     }
 

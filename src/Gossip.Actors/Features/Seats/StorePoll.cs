@@ -24,6 +24,7 @@ internal static class StorePoll
             FirstDelay = Interval,
             Interval = Interval,
             RetryDelay = Interval,
+            ServesViewers = true,
         }));
 
         void Follow(TopicId topic) => frame.Router.Tell(new Signal.FollowDue(topic));

@@ -41,6 +41,8 @@ internal sealed record SharedLimits
     /// <param name="counted">The seats that count. All of them have terms.</param>
     public static SharedLimits Of(TopicSeat own, IReadOnlyList<TopicSeat> counted)
     {
+        Invariant.Holds(own.Terms is not null, "a seat deletes only after it has stored its terms");
+        Invariant.Holds(counted.Count > 0, "the limits of at least one seat count");
         var all = counted.Select(seat => seat.Terms!).ToList();
         var awaitsCopies = all.Exists(terms => terms.Has(SeatTraits.HasOutsidePeers));
         var isAlone = counted.All(seat => seat.Application == own.Application);

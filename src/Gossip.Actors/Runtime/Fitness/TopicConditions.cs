@@ -198,7 +198,10 @@ internal sealed class TopicConditions(
 
         jobs.Start(new(
             "topic-conditions", "The node cannot tell whether its topics are current",
-            FollowAsync));
+            FollowAsync)
+        {
+            ServesViewers = true,
+        });
 
         // A job of its own, because a store that hangs is one of the conditions to report.
         Ended = jobs.Start(new(

@@ -110,6 +110,7 @@ internal sealed class HolderList(
         var (topic, hold) = (survey.Topic.Id, sighting.Hold);
         if (hold.Holder is not { } holder)
         {
+            Invariant.Holds(!hold.RefusesPublishes, "a hold that refuses publishes has a holder");
             return hold;
         }
 
@@ -122,6 +123,7 @@ internal sealed class HolderList(
         var hours = survey.RecordOf(holder).CountAbsence(
             isAbandoned ? HolderRecord.HoursMax : stored?.Payloads ?? 0, sighting,
             node.Now.Elapsed);
+        Invariant.Holds(hours == 0 || !sighting.IsPresent, "a present holder keeps its hold");
         var mark = new ConsumerOffset(HolderRecord.MarkOf(holder), sighting.Confirmed)
         {
             Payloads = hours,

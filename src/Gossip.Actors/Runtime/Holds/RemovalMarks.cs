@@ -13,8 +13,11 @@ internal static class RemovalMarks
     public const string AnyClass = TopicMarks.RemovedEvents + "*";
 
     /// <summary>The mark for entries that were removed although this hold existed.</summary>
-    public static string Of(string hold) =>
-        TopicMarks.RemovedEvents + hold[RetentionHolds.Prefix.Length..];
+    public static string Of(string hold)
+    {
+        Invariant.Holds(RetentionHolds.IsHold(hold), "only an entity class has a mark of removal");
+        return TopicMarks.RemovedEvents + hold[RetentionHolds.Prefix.Length..];
+    }
 
     /// <summary>Whether events of some named class may have been removed.</summary>
     public static async Task<bool> NamesClassAsync(

@@ -128,6 +128,8 @@ internal sealed partial class ReplayHolds(TimeProvider time)
     private async Task RemoveAsync(
         TopicId topic, ConsumerOffset mark, IEntryStore store, CancellationToken stop)
     {
+        Invariant.Holds(
+            TopicMarks.Is(mark.Name, TopicMarks.Replay), "only the hold of a replay ends by time");
         _scans.TryRemove((topic, mark), out _);
         try
         {

@@ -65,6 +65,10 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
     /// </summary>
     public Func<bool>? HasRecovered { get; init; }
 
+    /// <summary>Whether the job writes nothing, and is needed by a node that only shows a store.
+    /// </summary>
+    public bool ServesViewers { get; init; }
+
     /// <summary>Runs once after the last attempt, also when the node stops.</summary>
     public Func<Task>? Finish { get; init; }
 

@@ -1,3 +1,5 @@
+using Gossip.Actors.Storage;
+
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
@@ -14,5 +16,5 @@ internal static class FirstNode
     public static bool AwaitsSecret(GossipOptions options) =>
         options.MemberSecretFile is { } path && !File.Exists(path)
         && options.Bootstrap.Count <= (options.HubsOfSite?.Count ?? 0)
-        && (options.DataDirectory is null || SeatSetup.FindStoreIn(options.DataDirectory) is null);
+        && (options.DataDirectory is not { } data || DataDirectory.FindStoreIn(data) is null);
 }

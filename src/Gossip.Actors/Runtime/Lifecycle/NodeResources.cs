@@ -54,9 +54,6 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public IEntryStore Store { get; }
 
-    /// <summary>Null unless the key and the store are a seat in a shared database.</summary>
-    public SeatLease? Lease { get; private init; }
-
     /// <summary>The files that must stay in place while the node runs.</summary>
     public FileWatch Files { get; }
 
@@ -64,24 +61,24 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public IListener? Listener { get; }
 
-    /// <summary>Null unless the node has a seat, and may connect through its database.</summary>
-    public SeatTransport? SeatTransport { get; private init; }
-
     /// <summary>The transport with all routes to peers.</summary>
-    public ITransport DialingTransport => SeatTransport ?? Transport;
+    public ITransport DialingTransport => Routes?.All ?? Transport;
 
-    private IListener? TunnelListener { get; init; }
+    private IStoreProvider? Provider { get; init; }
+
+    private (ITransport All, IListener Further)? Routes { get; init; }
 
     /// <summary>Returns a listener for all routes from peers; null if there is none.</summary>
-    public IListener? JoinListeners() => Listener is not null && TunnelListener is not null
-        ? new JoinedListener(Listener, TunnelListener)
-        : Listener ?? TunnelListener;
+    public IListener? JoinListeners() => Listener is not null && Routes is var (_, further)
+        ? new JoinedListener(Listener, further)
+        : Listener ?? Routes?.Further;
 
     /// <exception cref="GossipException">directory-…, key-…, store-…, address-…: with what to do.
     /// </exception>
     public static async Task<NodeResources> PrepareAsync(
         GossipOptions options,
         GossipDependencies parts,
+        IStoreProvider? provider,
         bool isOwn,
         TimeProvider time,
         CancellationToken stop)
@@ -98,9 +95,9 @@ internal sealed class NodeResources : IAsyncDisposable
         }
 
         var directory = options.DataDirectory is { } path ? DataDirectory.Open(path) : null;
-        if (options.HasSeat)
+        if (provider is not null)
         {
-            return await PrepareSeatAsync(options, parts, directory, isOwn, time, stop)
+            return await PrepareFromAsync(provider, options, parts, directory, isOwn, time, stop)
                 .ConfigureAwait(false);
         }
 
@@ -208,13 +205,13 @@ internal sealed class NodeResources : IAsyncDisposable
         }
 
         await CloseAsync(Listener).ConfigureAwait(false);
-        await CloseAsync(TunnelListener).ConfigureAwait(false);
+        await CloseAsync(Routes?.Further).ConfigureAwait(false);
         if (_ownsStore)
         {
             await Store.DisposeAsync().ConfigureAwait(false);
         }
 
-        await CloseAsync(Lease).ConfigureAwait(false);
+        await CloseAsync(Provider).ConfigureAwait(false);
         _directory?.Dispose();
     }
 
@@ -226,40 +223,33 @@ internal sealed class NodeResources : IAsyncDisposable
         }
     }
 
-    private static async Task<NodeResources> PrepareSeatAsync(
-        GossipOptions options, GossipDependencies parts, DataDirectory? directory, bool isOwn,
-        TimeProvider time, CancellationToken stop)
+    private static async Task<NodeResources> PrepareFromAsync(
+        IStoreProvider provider, GossipOptions options, GossipDependencies parts,
+        DataDirectory? directory, bool isOwn, TimeProvider time, CancellationToken stop)
     {
-        SeatLease? lease = null;
-        SqlStore? store = null;
+        IEntryStore? store = null;
         try
         {
-            (lease, store) = await SeatSetup
-                .OpenAsync(options, parts, PassphraseOf(options, parts), time, stop)
-                .ConfigureAwait(false);
-            var transport = parts.CreateTransport(options, lease.Signer, TimesOf(options), time);
+            (var key, var isNewKey, store) =
+                await provider.OpenAsync(PassphraseOf(options, parts), stop).ConfigureAwait(false);
+            var transport = parts.CreateTransport(options, key, TimesOf(options), time);
             var listener = options.Listen is not { } address ? null
                 : options.MayChangePort
                     ? await ListenOnAnyPortAsync(transport, address, time, stop)
                         .ConfigureAwait(false)
                 : await ListenAsync(transport, address, null, isOwn, time, stop)
                     .ConfigureAwait(false);
-            var tunnels = !options.DatabaseLink ? null : new TunnelTransport(
-                lease.Own.Occupant, lease.Registry.OpenChannelAsync,
-                parts.CreateTunnelSecurity(options, lease.Signer, time), TimesOf(options),
-                options.Sizes, time);
-            return new(directory, lease.Signer, null, store, true, transport, listener)
+            return new(directory, key, null, store, true, transport, listener)
             {
-                SeatTransport = tunnels is null ? null : new(transport, tunnels, time),
-                TunnelListener = tunnels?.Listen(),
-                Lease = lease,
-                HasNewKey = lease.IsNew,
+                Provider = provider,
+                Routes = provider.OpenRoutes(transport, TimesOf(options)),
+                HasNewKey = isNewKey,
             };
         }
         catch (Exception e)
         {
             await CloseAsync(store).ConfigureAwait(false);
-            await CloseAsync(lease).ConfigureAwait(false);
+            await provider.DisposeAsync().ConfigureAwait(false);
             directory?.Dispose();
             if (e is StoreException)
             {

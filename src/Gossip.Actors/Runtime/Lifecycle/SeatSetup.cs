@@ -2,35 +2,47 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Connects a starting instance to its shared database.</summary>
-internal static class SeatSetup
+/// <summary>Connects a starting instance to its shared database, and owns its lease.</summary>
+internal sealed class SeatSetup(GossipOptions options, GossipDependencies parts, TimeProvider time)
+    : IStoreProvider
 {
-    /// <summary>Takes a seat and opens its store, waiting briefly for the database.</summary>
-    /// <exception cref="GossipException">options-invalid, directory-unusable, key-….</exception>
-    /// <exception cref="StoreException">The database cannot be used.</exception>
-    public static Task<(SeatLease Lease, SqlStore Store)> OpenAsync(
-        GossipOptions options, GossipDependencies parts, Passphrase? passphrase, TimeProvider time,
-        CancellationToken stop)
-    {
-        ThrowIfStoreExists(options, parts);
-        var user = UserOf(options, parts);
-        SharedDatabase? database = null;
-        return PostgresStart.RetryAsync(
-            TryOpenAsync, CloseAsync, parts.DatabaseWait, parts.StartLogger, stop);
+    /// <summary>Null until the store is open.</summary>
+    public SeatLease? Lease { get; private set; }
 
-        static async ValueTask CloseAsync((SeatLease Lease, SqlStore Store) opened)
+    /// <summary>Null unless the instance may connect through its database.</summary>
+    public SeatTransport? Transport { get; private set; }
+
+    /// <summary>Returns null unless the options name a shared database.</summary>
+    public static SeatSetup? For(
+        GossipOptions options, GossipDependencies parts, TimeProvider time) =>
+        options.HasSeat ? new(options, parts, time) : null;
+
+    /// <summary>Takes a seat and opens its store, waiting briefly for the database.</summary>
+    public async Task<(P256Signer Key, bool IsNewKey, IEntryStore Store)> OpenAsync(
+        Passphrase? passphrase, CancellationToken stop)
+    {
+        ThrowIfStoreExists();
+        var user = DescribeUser();
+        SharedDatabase? database = null;
+        (Lease, var opened) = await PostgresStart
+            .RetryAsync(TryOpenAsync, CloseAsync, parts.DatabaseWait, parts.StartLogger, stop)
+            .ConfigureAwait(false);
+        return (Lease.Signer, Lease.IsNew, opened);
+
+        static async ValueTask CloseAsync((SeatLease Lease, SqlStore Store) late)
         {
-            await opened.Store.DisposeAsync().ConfigureAwait(false);
-            await opened.Lease.DisposeAsync().ConfigureAwait(false);
+            await late.Store.DisposeAsync().ConfigureAwait(false);
+            await late.Lease.DisposeAsync().ConfigureAwait(false);
         }
 
         async Task<(SeatLease Lease, SqlStore Store)> TryOpenAsync()
         {
             var registry = parts.CreateSeatRegistry?.Invoke(user) ?? new PostgresSeatRegistry(
-                database ??= Describe(options, parts, user), user, time, parts.StartLogger);
+                database ??= Describe(user), user, time, parts.StartLogger);
             var lease = await SeatLease
                 .TakeAsync(registry, user.Application, passphrase, time, parts.StartLogger, stop)
                 .ConfigureAwait(false);
@@ -47,18 +59,31 @@ internal static class SeatSetup
         }
     }
 
-    /// <summary>Says whether the network and the application have a seat. It writes nothing.
-    /// </summary>
-    /// <exception cref="StoreException">The database cannot be read.</exception>
-    public static async Task<(bool OfNetwork, bool OfApplication)> FindSeatsAsync(
-        GossipOptions options, GossipDependencies parts, TimeProvider time, CancellationToken stop)
+    public (ITransport All, IListener Further)? OpenRoutes(
+        ITransport direct, GossipTimeoutOptions times)
+    {
+        if (!options.DatabaseLink)
+        {
+            return null;
+        }
+
+        var tunnels = new TunnelTransport(
+            Lease!.Own.Occupant, Lease.Registry.OpenChannelAsync,
+            parts.CreateTunnelSecurity(options, Lease.Signer, time), times, options.Sizes, time);
+        return (Transport = new(direct, tunnels, time), tunnels.Listen());
+    }
+
+    public ValueTask DisposeAsync() => Lease?.DisposeAsync() ?? default;
+
+    public async Task<(bool OfNetwork, bool OfApplication)> FindEarlierRunsAsync(
+        CancellationToken stop)
     {
         if (parts.CreateSeatRegistry is not null)
         {
             return (false, false);
         }
 
-        var user = UserOf(options, parts);
+        var user = DescribeUser();
         var (_, list) = await PostgresStart
             .RetryAsync(PeekAsync, _ => default, parts.DatabaseWait, parts.StartLogger, stop)
             .ConfigureAwait(false);
@@ -66,8 +91,7 @@ internal static class SeatSetup
 
         async Task<(byte[]?, SeatList)> PeekAsync()
         {
-            var registry = new PostgresSeatRegistry(
-                Describe(options, parts, user), user, time, parts.StartLogger);
+            var registry = new PostgresSeatRegistry(Describe(user), user, time, parts.StartLogger);
             await using (registry.ConfigureAwait(false))
             {
                 return await registry.PeekAsync(stop).ConfigureAwait(false);
@@ -75,7 +99,7 @@ internal static class SeatSetup
         }
     }
 
-    private static SeatUser UserOf(GossipOptions options, GossipDependencies parts)
+    private SeatUser DescribeUser()
     {
         var application = parts.NameApplication(options)
             ?? throw new GossipException(
@@ -87,8 +111,7 @@ internal static class SeatSetup
         };
     }
 
-    private static SharedDatabase Describe(
-        GossipOptions options, GossipDependencies parts, SeatUser user)
+    private SharedDatabase Describe(SeatUser user)
     {
         var connector = parts.SharedDatabase is { } source
             ? new DataSourceConnector(source)
@@ -96,16 +119,8 @@ internal static class SeatSetup
         return new(new(connector, parts.StartLogger), user.Instance);
     }
 
-    /// <summary>Returns the file that shows a node's own store in a directory, if there is one.
-    /// </summary>
-    public static string? FindStoreIn(string directory)
-    {
-        string[] marks = [SqliteStore.FileName, PostgresStore.EpochFileName];
-        return Array.Find(marks, name => File.Exists(Path.Combine(directory, name)));
-    }
-
     /// <summary>The node would silently go on without the messages of that store.</summary>
-    private static void ThrowIfStoreExists(GossipOptions options, GossipDependencies parts)
+    private void ThrowIfStoreExists()
     {
         if (parts is not { Store: null, Signer: null, Transport: null })
         {
@@ -115,7 +130,8 @@ internal static class SeatSetup
                 + "because the database supplies the store and the key.");
         }
 
-        if (options.DataDirectory is { } directory && FindStoreIn(directory) is { } mark)
+        if (options.DataDirectory is { } directory
+            && DataDirectory.FindStoreIn(directory) is { } mark)
         {
             throw new GossipException(
                 "directory-unusable",

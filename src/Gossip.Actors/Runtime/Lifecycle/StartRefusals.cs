@@ -15,21 +15,22 @@ internal static class StartRefusals
     /// <summary>Lists the refusals, each of which begins with a key.</summary>
     /// <exception cref="StoreException">A store or the shared database cannot be read.</exception>
     public static async Task<IReadOnlyList<string>> FindAsync(
-        GossipOptions options, GossipDependencies parts, TimeProvider time, CancellationToken stop)
+        GossipOptions options, GossipDependencies parts, IStoreProvider? provider,
+        CancellationToken stop)
     {
         // A viewer has the network that instances have run with.
         var mistakes = parts.Store is { } store && StoreFeatures.Of(store).IsReadOnly
             ? []
             : LikelyMistakes.In(options, NetworkFileSystem.FormatOf).ToList();
-        if (options.HasSeat && mistakes.Count > 0)
+        if (provider is not null && mistakes.Count > 0)
         {
             var (ofNetwork, ofApplication) =
-                await SeatSetup.FindSeatsAsync(options, parts, time, stop).ConfigureAwait(false);
+                await provider.FindEarlierRunsAsync(stop).ConfigureAwait(false);
             mistakes.RemoveAll(
                 found => found.Key == "application-name" ? ofApplication : ofNetwork);
         }
         else if (options is { HasSeat: false, DataDirectory: { } directory }
-            && SeatSetup.FindStoreIn(directory) is not null)
+            && DataDirectory.FindStoreIn(directory) is not null)
         {
             var lacksKey = LacksKey(directory, parts);
             if ((lacksKey || mistakes.Count > 0)

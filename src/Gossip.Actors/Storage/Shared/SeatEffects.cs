@@ -66,6 +66,7 @@ internal static class SeatEffects
         }
 
         var shared = (ISharedSession)session;
+        Invariant.Holds(vacant.Id != shared.Seat.Id, "a seat never takes over from itself");
         object?[] key = [topic, name, vacant.Id, vacant.Claim.Number];
         var inherited = FormattableString.Invariant($"{name}/{Abbreviate(vacant.Did)}/{last}");
         session.Transact(() =>

@@ -122,6 +122,7 @@ internal sealed class SharedRevisions(SqlSession session, SqlTopicCache topics, 
     private DeletedEntries Delete(SqlTopic topic, LogRecord record)
     {
         var log = topic.Logs[record.Log];
+        Invariant.Holds(record.FloorMax > log.FloorMax, "a trim of a shared log raises its floor");
         if (record.FloorMax > record.Head)
         {
             SqlDeletedHeads.Keep(session, log, record.FloorMax - 1);

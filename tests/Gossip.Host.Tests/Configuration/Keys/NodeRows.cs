@@ -88,7 +88,7 @@ internal static class NodeRows
                 var options = s.Options with { SharedDatabase = server.DefaultDatabase };
                 await using var setup = await GossipSetup.PrepareAsync(
                     options, new GossipDependencies(), TimeProvider.System, default);
-                return setup.Resources.SeatTransport is null ? "partitioned" : "linked";
+                return setup.Seat?.Transport is null ? "partitioned" : "linked";
             }
             finally
             {
