@@ -157,7 +157,8 @@ internal sealed class BucketAttempts
         }
 
         _alone = isSuspect ? message : _alone;
-        _running.Add(message);
+        var isNew = _running.Add(message);
+        Invariant.Holds(isNew, "an attempt begins only after the last one has ended");
         IsChanged = true;
         return true;
     }
@@ -209,6 +210,7 @@ internal sealed class BucketAttempts
     /// <summary>Returns the delay before the next attempt.</summary>
     public TimeSpan Fail(QueuedMessage message, string error, ClockReading now)
     {
+        Invariant.Holds(!_running.Contains(message), "an attempt is counted after it has ended");
         var attempts = Counted(Of(message), now);
         _messages[message.Place] = attempts with
         {

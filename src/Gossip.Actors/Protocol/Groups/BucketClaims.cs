@@ -79,6 +79,7 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
             free |= _since[bucket] <= seen ? Buckets.Bit(bucket) : 0;
         }
 
+        Invariant.Holds((free & taken) == 0, "a worker starts on no bucket that another claims");
         Granted |= ChecksProgress ? 0 : free;
         Kept = (Kept & Claimed) | Granted;
         _free = free & ~Granted;
@@ -111,7 +112,13 @@ internal sealed class BucketClaims(Did self, WorkerSettings settings)
     }
 
     /// <summary>Gives up the claims of buckets that are neither wanted nor open.</summary>
-    public void Release(ulong open) => Claimed &= Wanted | open;
+    public void Release(ulong open)
+    {
+        Claimed &= Wanted | open;
+        Invariant.Holds(
+            (Granted & ~Wanted) == 0 && ((Wanted | open) & ~Claimed) == 0,
+            "a granted bucket is wanted, and a wanted or open one is claimed");
+    }
 
     /// <summary>Stops all buckets until the others have confirmed their claims again.</summary>
     public void Renew(long nextVersion)

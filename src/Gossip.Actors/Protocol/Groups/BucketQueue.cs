@@ -97,6 +97,11 @@ internal sealed class BucketQueue(
         return next;
     }
 
+    /// <summary>Whether no earlier message of its key is unfinished, except in a batch.</summary>
+    public bool IsNextOfKey(QueuedMessage message, GivenBatch? batch) =>
+        (message.Line?.First ?? (Waiting.Has(message.Key) ? null : First)) is { } head
+        && (head == message || (batch is not null && head.Batch == batch));
+
     /// <summary>Whether its first message waits only for a fetch.</summary>
     public bool IsReady(TimeSpan now) =>
         IsServing && QueueLeases == 0 && FullSince is null && First?.DueAt <= now;
@@ -110,6 +115,10 @@ internal sealed class BucketQueue(
             this, cache.Use(entry, now.Elapsed), index, entry.OrderKeyOf(index), _bytesRead);
         message.End = message.NextSlot;
         attempts.Recall(message, now);
+        Invariant.Holds(
+            entry.BucketOf(index) == number && entry.Position > Position
+                && (_last is null || _last.Order.CompareTo(message.Order) < 0),
+            "a bucket queues its own messages once, in their order");
         _last?.Next = message;
         (First, _last) = (First ?? message, message);
         Count++;
@@ -136,6 +145,9 @@ internal sealed class BucketQueue(
 
     public void Lease(QueuedMessage message, GivenBatch batch)
     {
+        Invariant.Holds(
+            message is { IsDone: false, Batch: null },
+            "a message is given out only if it is unfinished and not running");
         (message.Batch, message.Given) = (batch, message.Entry.Content ?? message.Given);
         batch.Messages.Add(message);
         batch.Leases++;
@@ -168,6 +180,9 @@ internal sealed class BucketQueue(
     /// <param name="message">The first message, or one whose key waits already.</param>
     public void SetAside(QueuedMessage message)
     {
+        Invariant.Holds(
+            message.Line is null && (message == First || Waiting.Has(message.Key)),
+            "a message is set aside only after the earlier ones of its key");
         var isOnlyLease = message.Batch is not null && Leases == 1;
         QueueLeases -= message.Batch is null ? 0 : 1;
         Waiting.Add(message);
@@ -202,10 +217,17 @@ internal sealed class BucketQueue(
         Epoch = next;
     }
 
-    public void Close() => Messages.ToList().ForEach(message => cache.Release(message.Entry));
+    public void Close()
+    {
+        Invariant.Holds(Leases == 0, "a bucket closes only when none of its messages runs");
+        Messages.ToList().ForEach(message => cache.Release(message.Entry));
+    }
 
     private void Remove(QueuedMessage message)
     {
+        Invariant.Holds(
+            message is { IsDone: false, Batch: null },
+            "a message ends once, and not while it runs");
         message.IsDone = true;
         attempts.Forget(message);
         cache.Release(message.Entry);
@@ -252,6 +274,7 @@ internal sealed class BucketQueue(
         }
 
         _last = First is null ? null : _last;
+        Invariant.Holds((Count == 0) == (First is null), "a bucket counts its queued messages");
     }
 
     private void CountLease(QueuedMessage message, int change)
@@ -265,5 +288,9 @@ internal sealed class BucketQueue(
         {
             Waiting.Sort(line);
         }
+
+        Invariant.Holds(
+            QueueLeases >= 0 && QueueLeases <= Math.Min(Leases, Count),
+            "a bucket counts its running messages");
     }
 }

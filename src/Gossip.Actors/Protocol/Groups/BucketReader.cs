@@ -235,6 +235,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest, EntryCache 
         {
             if (_last[bucket.Number] is { } last)
             {
+                Invariant.Holds(last.Place.Slot < to, "a message's range contains the message");
                 last.End = to;
             }
             else if (_start < to)

@@ -47,6 +47,7 @@ internal sealed class EntryCache(EntryCache.Budget budget, long readAheadMax)
 
     public void Release(Item item)
     {
+        Invariant.Holds(item.Users > 0, "each message releases its entry once");
         if (--item.Users == 0)
         {
             Unload(item);
@@ -130,6 +131,7 @@ internal sealed class EntryCache(EntryCache.Budget budget, long readAheadMax)
         }
 
         (Bytes, budget.Bytes) = (Bytes + change, budget.Bytes + change);
+        Invariant.Holds(Bytes >= 0 && Bytes <= budget.Bytes, "the budget counts every cache");
         if (Bytes == 0)
         {
             budget.Holders.Remove(this);

@@ -18,6 +18,9 @@ internal sealed class FinishedRanges
 
     public void Add(GroupEpoch epoch, MessageRange range)
     {
+        Invariant.Holds(
+            range.From < range.To && ulong.IsPow2(range.Buckets),
+            "a worker finishes a range that is not empty, in one bucket");
         var key = (range.Log, range.Buckets);
         if (!TryExtend(_recent, epoch, range)
             && !(_last.TryGetValue(key, out _recent) && TryExtend(_recent, epoch, range)))

@@ -304,6 +304,8 @@ internal sealed class GroupReplica(
 
         if (_worker is { HasLeft: true })
         {
+            Invariant.Holds(
+                _worker.Queue.Open == 0, "a worker closes its buckets before it leaves");
             (_worker, _isChanged) = (null, true);
         }
 
@@ -405,6 +407,10 @@ internal sealed class GroupReplica(
 
     private void ReplaceState(GroupState state, CallId call, Outbox outbox)
     {
+        Invariant.Holds(
+            !_state.Exists || state.Epoch.Replaces(_state.Epoch)
+                || ReferenceEquals(state.Progress, _state.Progress),
+            "a decision changes the progress only in a new epoch");
         (_state, _isChanged, _isUrgent) = (state, true, true);
         ReportView(outbox);
         outbox.Add(new GroupEffect.Done(call));
@@ -580,6 +586,9 @@ internal sealed class GroupReplica(
         }
 
         claims.Release(queue.Open);
+        Invariant.Holds(
+            claims.Granted == 0 || worker.ReportedRole == WorkerRole.Working,
+            "only a working worker is granted buckets");
     }
 
     private TimeSpan NextStatusAt()
@@ -633,6 +642,9 @@ internal sealed class GroupReplica(
             Asks = asks,
             Missing = _missing.Listed(_state),
         };
+        Invariant.Holds(
+            _worker?.Queue is not { } queue || (!queue.HasNews && (queue.Open & ~_own.Claims) == 0),
+            "a status has all finished work, and releases no open bucket");
         _others.Send(_own, now, outbox);
         (_sentAt, _isUrgent, _isChanged) = (now, false, false);
         ReportView(outbox);

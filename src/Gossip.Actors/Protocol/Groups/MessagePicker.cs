@@ -344,6 +344,15 @@ internal sealed class MessagePicker(
 
     private bool Lease(QueuedMessage message, GroupCall.Fetch fetch)
     {
+        Invariant.Holds(
+            message.Bucket.IsNextOfKey(message, Batch), "no message overtakes one of its key");
+        Invariant.Holds(
+            message.Bucket.IsServing && message.DueAt <= Now
+                && message.Entry.Position <= _request.LastPosition,
+            "only a serving bucket gives out a message, and only when that is due");
+        Invariant.Holds(
+            Batch is null || Batch.Leases < fetch.MessagesMax,
+            "a fetch gets no more messages than it asks for");
         Batch ??= new(_request.NextToken, Now);
         message.Bucket.Lease(message, Batch);
         var countMax = fetch.MessagesMax;

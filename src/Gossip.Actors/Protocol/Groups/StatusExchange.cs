@@ -205,6 +205,7 @@ internal sealed class StatusExchange(
     /// <summary>Sends a status with <see cref="NextVersion"/> to all connected members.</summary>
     public void Send(GroupStatus own, TimeSpan now, Outbox outbox)
     {
+        Invariant.Holds(own.Version > _version, "a node's statuses have increasing versions");
         _version = own.Version;
         if (Peers.Members.IsEmpty)
         {

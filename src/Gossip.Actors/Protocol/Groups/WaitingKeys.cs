@@ -39,6 +39,9 @@ internal sealed class WaitingKeys
             _lines[message.Key] = line = new(message.Key);
         }
 
+        Invariant.Holds(
+            line.Messages.Last is not { } last || last.Value.Order.CompareTo(message.Order) < 0,
+            "the messages of a key wait in their order");
         line.Messages.AddLast(message);
         line.Leases += message.Batch is null ? 0 : 1;
         message.Line = line;
@@ -56,6 +59,9 @@ internal sealed class WaitingKeys
     /// <summary>Must follow every change of a line's leases, or of its first message.</summary>
     public void Sort(Line line)
     {
+        Invariant.Holds(
+            line.Leases >= 0 && line.Leases <= line.Messages.Count,
+            "a key counts its running messages");
         if (line.Listed is var (set, old))
         {
             set.Remove(old);

@@ -130,6 +130,9 @@ internal sealed class WorkQueue
             bucket.IsServing = bucket.ClosingSince is not { } since
                 || (Buckets.Has(claims.Kept, bucket.Number) && bucket.Epoch.Is(epoch)
                     && AwaitsSlowMessage(bucket, since, now));
+            Invariant.Holds(
+                !bucket.IsServing || Buckets.Has(granted | claims.Kept, bucket.Number),
+                "a worker serves only the buckets that it holds");
         }
 
         for (var i = _answers.Count - 1; i >= 0; i--)
@@ -354,6 +357,10 @@ internal sealed class WorkQueue
 
     private void OpenBucketsOf(ulong numbers, GroupState state, ClockReading now)
     {
+        Invariant.Holds(
+            Finished.IsEmpty && _closed.Count == 0,
+            "a bucket opens only when the state has all finished work");
+
         // If the first message ends the process, the next worker must find the bucket held.
         var write = WriteAhead.Request();
         foreach (var number in Buckets.In(numbers))
@@ -366,6 +373,8 @@ internal sealed class WorkQueue
         }
 
         Open |= numbers;
+        Invariant.Holds(
+            ulong.PopCount(Open) == (ulong)_buckets.Count, "each open bucket has one queue");
     }
 
     /// <summary>
@@ -395,6 +404,9 @@ internal sealed class WorkQueue
 
         message.Label ??= _settings.LabelOf(content.Payloads[message.Index]);
         var delay = bucket.Attempts.Fail(message, error, now);
+        Invariant.Holds(
+            _settings.AttemptsMax is not { } max || bucket.Attempts.Of(message).Count < max,
+            "a message is retried only while it has attempts left");
         bucket.Delay(message, now.Elapsed + delay, isRetry: true);
     }
 
@@ -497,12 +509,18 @@ internal sealed class WorkQueue
             _reader.Reload(entry, now, outbox);
         }
 
+        Invariant.Holds(
+            _picker.Batch is null || (_alone is null && !AwaitsProgress),
+            "no batch begins beside a suspect, or before the progress is known");
         return _picker.Batch is { } batch ? Register(batch) : [];
     }
 
     /// <summary>Gives the message out as soon as nothing else runs on the node.</summary>
     private ImmutableArray<GroupDelivery> GiveSuspect(QueuedMessage message, TimeSpan now)
     {
+        Invariant.Holds(
+            _alone is null && message.Bucket.IsNextOfKey(message, null),
+            "one suspect runs at a time, after the earlier messages of its key");
         if (!_turn.TryBegin(now))
         {
             _nextAlone = message;
@@ -544,6 +562,9 @@ internal sealed class WorkQueue
     /// <summary>Gives each message of a new batch its token.</summary>
     private ImmutableArray<GroupDelivery> Register(GivenBatch batch)
     {
+        Invariant.Holds(
+            batch.FirstToken == _token + 1 && batch.Leases == batch.Messages.Count,
+            "the messages of a new batch all run, and get the next tokens");
         _batches.Add(batch);
         var deliveries = ImmutableArray.CreateBuilder<GroupDelivery>(batch.Messages.Count);
         foreach (var message in batch.Messages)
@@ -582,6 +603,9 @@ internal sealed class WorkQueue
         {
             _batches.Remove(batch);
         }
+
+        Invariant.Holds(
+            (_leases.Count == 0) == (_batches.Count == 0), "a batch ends with its last message");
 
         // Until the record says that the suspect has ended, another crash would be blamed on it.
         if (token == _alone?.Delivery.Token)
