@@ -19,24 +19,21 @@ public sealed class ConsumerGroups
     private readonly GossipNode _node;
     private readonly NodeContext _context;
     private readonly CarriedTopics _topics;
-    private readonly GroupParts _groups;
+    private readonly GroupFeature _groups;
     private readonly GroupResolver _resolver;
     private readonly WorkerStarter _starter;
     private readonly GroupAdministration _administration;
     private readonly GroupPausing _pausing;
 
     internal ConsumerGroups(
-        GossipNode node, NodeContext context, StoreAccess storage, CarriedTopics topics,
-        GroupParts groups)
+        GossipNode node, NodeContext context, CarriedTopics topics, GroupFeature groups)
     {
         (_node, _context, _topics, _groups) = (node, context, topics, groups);
-        _resolver = new(storage, topics, node.UseAsync);
-        _starter = new(context, node.Messages, topics, groups, _resolver);
-        _administration = new(context, groups);
-        _pausing = new(context, groups);
+        (_resolver, _starter) = (groups.Resolver, groups.Starter);
+        (_administration, _pausing) = (groups.Administration, groups.Pausing);
     }
 
-    internal bool KnowsWorkers => _groups.KnowsWorkers;
+    internal bool KnowsWorkers => _groups.Calls.KnowsWorkers;
 
     /// <summary>
     /// Starts a worker that calls a handler for its share of the messages. A new group begins at
@@ -454,7 +451,7 @@ public sealed class ConsumerGroups
             return status;
         }
 
-        var waiting = _groups.WaitingFor(view.Id, view.State);
+        var waiting = _groups.Reader.WaitingFor(view.Id, view.State);
         var backlog = _node.Backlogs.MeasureAsync(view.Id, waiting, stop);
         return status with { Backlog = await backlog.ConfigureAwait(false) };
     }
@@ -551,7 +548,7 @@ public sealed class ConsumerGroups
     {
         // Those with a lag come first, because only the others need a look at the store.
         foreach (var id in ids
-            .OrderByDescending(id => _groups.LagOf(id, _groups.Directory[id].View.State)))
+            .OrderByDescending(id => _groups.Reader.LagOf(id, _groups.Directory[id].View.State)))
         {
             if (await FindWorkAsync(id, stop).ConfigureAwait(false) is { } changed)
             {
@@ -568,7 +565,7 @@ public sealed class ConsumerGroups
     {
         var (reader, changed) = (_groups.Reader, _groups.Directory.NextChange);
         var state = _groups.Directory[id].View.State;
-        if (!state.Exists || _groups.LagOf(id, state) > 0)
+        if (!state.Exists || _groups.Reader.LagOf(id, state) > 0)
         {
             return changed;
         }
@@ -603,8 +600,8 @@ public sealed class ConsumerGroups
             ],
             AreWorkersUnknown = !KnowsWorkers,
             IsPaused = view.State.Pauses.IsGroupPaused,
-            Notices = [.. _groups.NoticesOf(view).Select(notice => $"{notice}")],
-            Lag = _groups.LagOf(view.Id, view.State),
+            Notices = [.. _groups.Notices.Of(view).Select(notice => $"{notice}")],
+            Lag = _groups.Reader.LagOf(view.Id, view.State),
             Duplicates = view.State.Duplicates,
             LostEntries = view.State.LostEntries,
             FailingMessages = view.State.Failing.Count(),

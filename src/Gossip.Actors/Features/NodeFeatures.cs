@@ -26,10 +26,9 @@ internal sealed class NodeFeatures
         Trust = TrustService.Build(frame, publisher, topics, core.Setup.Parts.Trust);
         Tracing = new(frame, core.Tracer, peers, TopicActors);
         Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
-        Groups = GroupParts.Build(
-            frame, messaging, topics, conditions, core.ExpectedPeers,
-            (IPeerFloors?)Viewer ?? core.Copies, others);
-        GroupsInCore.AddTo(frame, Groups, resources.Signer);
+        Groups = new(
+            node, frame, messaging, topics, conditions, core.ExpectedPeers, core.Copies,
+            resources.Signer, others?.CatchUp);
         Backlogs = new(frame.Storage, frame.Watermarks, frame.Facts, frame.Node.Time);
         Fleet = new(frame, core.Administration, Latest, Backlogs);
         Removal = new(
@@ -42,7 +41,7 @@ internal sealed class NodeFeatures
         Growth = UnlimitedGrowth.Build(frame, Latest);
 
         // These are built on the public API.
-        ConsumerGroups = new(node, frame.Node, frame.Storage, frame.Topics, Groups);
+        ConsumerGroups = new(node, frame.Node, frame.Topics, Groups);
         Delayed = new(node, frame, core.Gates, topics, messaging);
         Finder = MessageFinder.Build(frame, Groups, Delayed);
         var eraser = new MessageEraser(frame, publisher, Latest, Seats?.Deletion);
@@ -68,7 +67,7 @@ internal sealed class NodeFeatures
     /// <summary>Null unless the node only shows a shared database.</summary>
     public DatabaseViewer? Viewer { get; }
 
-    public GroupParts Groups { get; }
+    public GroupFeature Groups { get; }
 
     public BacklogCounter Backlogs { get; }
 

@@ -100,6 +100,21 @@ public sealed partial class GroupCoordinatorTests
         Assert.Equal(Dumped.Progress, AfterHearing(Newer with { Owner = renamed }).Progress);
     }
 
+    [Fact]
+    public void A_group_that_was_restored_before_the_seats_were_listed_follows_the_latest_list()
+    {
+        GroupSeat own = new(Keys.Self, "billing"), other = new(Peer.Self, "mail");
+        var status = StatusOfOutsider(Newer);
+        Tell(
+            new GroupSignal.Restored(Group, Dumped),
+            new GroupSignal.SeatsListed(Group.Topic, new([own])));
+        Assert.Equal(Dumped.Progress, StateOf(Tell(Heard(status))).Progress);
+
+        Tell(new GroupSignal.SeatsListed(Group.Topic, new([own, other])));
+
+        Assert.Equal(Newer.Progress, StateOf(Tell(Heard(status with { Version = 2 }))).Progress);
+    }
+
     private static GroupStatus StatusOfOutsider(GroupState state) =>
         new("g", Peer.Self, 1, state) { Lifetime = TimeSpan.FromSeconds(10) };
 
@@ -112,11 +127,8 @@ public sealed partial class GroupCoordinatorTests
 
     private void UseSeats(string application, bool hasPeerSeat = false)
     {
-        Seat own = new(1, Keys.Self, application), other = new(2, Peer.Self, "mail");
-        _machine = new(new(Keys.Self, 0, "test", ""), Keys, () => 7)
-        {
-            ReadsSeats = _ => true,
-            Seats = () => SeatList.Empty with { Seats = hasPeerSeat ? [own, other] : [own] },
-        };
+        GroupSeat own = new(Keys.Self, application), other = new(Peer.Self, "mail");
+        _machine = new(new(Keys.Self, 0, "test", ""), Keys, () => 7);
+        Tell(new GroupSignal.SeatsListed(Group.Topic, new(hasPeerSeat ? [own, other] : [own])));
     }
 }

@@ -57,7 +57,7 @@ public sealed partial class GroupCoordinatorTests
     /// <summary>Returns the version of the worker's first status.</summary>
     private long JoinInSeat()
     {
-        _machine = new(new(Keys.Self, 0, "test", ""), Keys, () => 7) { ReadsSeats = _ => true };
+        UseSeats("billing", hasPeerSeat: true);
         var settings = Join().Settings with { JoinTimeout = TimeSpan.FromSeconds(5) };
         var joined = Tell(new GroupCall.Join(Group, default, settings));
         var read = joined.OfType<GroupEffect.ReadSeats>().Single();

@@ -51,10 +51,10 @@ public sealed partial class LifecyclePageTests
     /// <summary>The order follows from the list of parts, where a move would go unnoticed.
     /// </summary>
     [Theory]
-    [InlineData(nameof(StopStage.Handover), "ShutdownHandover GroupParts")]
-    [InlineData(nameof(StopStage.Goodbye), "NodeActors GroupParts NodeFrame")]
-    [InlineData(nameof(StopStage.Actors), "NodeActors GroupParts NodeLifecycle NodeSystem")]
-    [InlineData(nameof(StopStage.Close), "GroupParts NodeLifecycle PeerSteps ResourceSteps")]
+    [InlineData(nameof(StopStage.Handover), "ShutdownHandover GroupFeature")]
+    [InlineData(nameof(StopStage.Goodbye), "NodeActors GroupFeature NodeFrame")]
+    [InlineData(nameof(StopStage.Actors), "NodeActors GroupFeature NodeLifecycle NodeSystem")]
+    [InlineData(nameof(StopStage.Close), "GroupFeature NodeLifecycle PeerSteps ResourceSteps")]
     public async Task The_steps_that_depend_on_each_other_stop_in_order(string stage, string parts)
     {
         await using var node = await StartAsync();

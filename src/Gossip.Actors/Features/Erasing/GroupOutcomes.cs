@@ -7,7 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// Works out what the consumer groups have done with messages, from their states and their dead
 /// letters. It writes nothing, and joins no topic. Thread-safe.
 /// </summary>
-internal sealed class GroupOutcomes(NodeFrame frame, KeyLookup keys, GroupParts groups)
+internal sealed class GroupOutcomes(NodeFrame frame, KeyLookup keys, GroupFeature groups)
 {
     /// <summary>Returns the messages with the outcome in each group of their topics.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -26,7 +26,7 @@ internal sealed class GroupOutcomes(NodeFrame frame, KeyLookup keys, GroupParts 
                 var failures = await ReadFailuresAsync(view, own, stop).ConfigureAwait(false);
                 var story = new GroupStory(view, own, letters, failures, groups.Reader.Expiry)
                 {
-                    AreWorkersKnown = groups.KnowsWorkers,
+                    AreWorkersKnown = groups.Calls.KnowsWorkers,
                     WithUnreadLetters = unread,
                 };
                 foreach (var message in own)

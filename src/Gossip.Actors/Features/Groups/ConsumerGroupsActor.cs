@@ -9,7 +9,9 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class ConsumerGroupsActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, ISigner signer,
-    CarriedTopics topics, GroupParts groups)
+    CarriedTopics topics, GroupDirectory directory, GroupTopicReader reader,
+    GroupDeadLetters deadLetters, TopicConditions conditions, IPeerExpectations expectations,
+    ISharedGroups? shared)
     : RestartingActor(machine, node, effects)
 {
     /// <summary>The wait after a failed read: as long as the repair of an entry takes.</summary>
@@ -23,18 +25,19 @@ internal sealed class ConsumerGroupsActor(
     protected override IEnumerable<Signal> InitialSignals =>
     [
         .. topics.All.Select(topic => new Signal.ConditionChanged(
-            topic.Id, groups.Conditions.LastReportOf(topic.Id).Condition)),
-        .. groups.Directory.All.Where(group => group.View.State.IsStored)
+            topic.Id, conditions.LastReportOf(topic.Id).Condition)),
+        .. directory.All.Where(group => group.View.State.IsStored)
             .Select(group => new GroupSignal.Restored(group.Id, group.View.State)),
-        .. groups.Directory.Workers.Where(worker => !worker.IsLeaving)
-            .Select(worker => new GroupCall.Join(worker.Id, default, worker.Settings)),
+        .. directory.Workers.Where(worker => !worker.IsLeaving)
+            .Select(worker => new GroupCall.Join(worker.Id, default, worker.Settings))
+            .SelectMany(join => new Signal?[] { SeatsFor(join), join }).OfType<Signal>(),
     ];
 
     protected override async Task<IStateMachine> CreateAsync()
     {
         if (Generation == 1)
         {
-            await groups.Directory.LoadAsync().ConfigureAwait(false);
+            await directory.LoadAsync().ConfigureAwait(false);
         }
 
         return new GroupCoordinator(Node.Self, signer, RandomSource.NextNumber)
@@ -43,18 +46,26 @@ internal sealed class ConsumerGroupsActor(
                 EntryCache.Budget.BytesMax,
                 GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapDivisor)),
             IsMembersOnly = Node.Options.GroupsMembersOnly,
-            ReadsSeats = topic => groups.Seats?.Covers(topic) == true,
-            Seats = groups.ListSeats,
         };
+    }
+
+    protected override void OnReceive(object message)
+    {
+        if (StateMachine is not null && SeatsFor(message) is { } seats)
+        {
+            Take(seats);
+        }
+
+        base.OnReceive(message);
     }
 
     protected override void Perform(Effect effect)
     {
-        var (reader, stop) = (groups.Reader, Node.Stopping);
+        var stop = Node.Stopping;
         switch (effect)
         {
             case GroupEffect.Changed(var view):
-                groups.Directory.Update(view);
+                directory.Update(view);
                 break;
             case GroupEffect.Fetched(var call, var deliveries):
                 Effects.Calls.Answer(call, deliveries);
@@ -83,23 +94,23 @@ internal sealed class ConsumerGroupsActor(
                 Run(FlushAsync(id, version));
                 break;
             case GroupEffect.FindStart(var id, var hasPeers):
-                FindStart(id, hasPeers || groups.Expectations.HasBootstrap);
+                FindStart(id, hasPeers || expectations.HasBootstrap);
                 break;
             case GroupEffect.ReadSeats(var id, var request):
                 Read(id, async () =>
                 {
-                    await groups.Seats!.MergeGroupsAsync(id.Topic).ConfigureAwait(false);
+                    await shared!.MergeGroupsAsync(id.Topic).ConfigureAwait(false);
                     return new GroupSignal.SeatsRead(id, request);
                 });
                 break;
-            case GroupEffect.ListOccupants when !groups.Expectations.HasOnlySeatedMembers:
+            case GroupEffect.ListOccupants when !expectations.HasOnlySeatedMembers:
                 break;
             case GroupEffect.ListOccupants(var id):
                 Read(id, async () => new GroupSignal.OccupantsListed(
-                    id, await groups.Seats!.ListOccupantsAsync(id.Topic).ConfigureAwait(false)));
+                    id, await shared!.ListOccupantsAsync(id.Topic).ConfigureAwait(false)));
                 break;
             case GroupEffect.Forget(var id):
-                groups.Directory.Forget(id);
+                directory.Forget(id);
                 Node.Logger.DeletionForgotten(
                     id.Name, topics.NameOf(id.Topic), GroupCoordinator.DeletionsMax);
                 break;
@@ -122,6 +133,21 @@ internal sealed class ConsumerGroupsActor(
                 base.Perform(effect);
                 break;
         }
+    }
+
+    /// <summary>
+    /// Returns the signal that must precede a message whose outcome depends on the seats. If it
+    /// came through the mailbox, a status could overtake it, and undo a restore of the database.
+    /// </summary>
+    private GroupSignal.SeatsListed? SeatsFor(object message)
+    {
+        TopicId? topic = message switch
+        {
+            GroupCall.Join join => join.Topic,
+            Signal.Received { Message: GossipMessage.GroupReport report } => report.Topic,
+            _ => null,
+        };
+        return topic is { } id && shared?.Covers(id) == true ? new(id, shared.Seats) : null;
     }
 
     /// <summary>Runs off the actor's turn, because decoding a page takes a while.</summary>
@@ -155,13 +181,13 @@ internal sealed class ConsumerGroupsActor(
     /// <summary>A store that fails is reported by its writer, and does not stop the work.</summary>
     private async Task FlushAsync(GroupId id, long version)
     {
-        await groups.Directory.FlushAsync().ConfigureAwait(false);
+        await directory.FlushAsync().ConfigureAwait(false);
         Answer(new GroupSignal.Flushed(id, version));
     }
 
     private void FindStart(GroupId id, bool hasPeers)
     {
-        if (groups.Directory.FindWorker(id) is not { Start: { } start })
+        if (directory.FindWorker(id) is not { Start: { } start })
         {
             return;
         }
@@ -181,9 +207,8 @@ internal sealed class ConsumerGroupsActor(
 
     private async Task WriteDeadLetterAsync(GroupId id, GroupDelivery delivery, string error)
     {
-        var outcome = await groups.DeadLetters.WriteAsync(id, delivery, error)
-            .ConfigureAwait(false);
-        groups.Directory[id].Count(
+        var outcome = await deadLetters.WriteAsync(id, delivery, error).ConfigureAwait(false);
+        directory[id].Count(
             GroupCounter.DeadLettersWritten, outcome == DeliveryOutcome.Handled ? 1 : 0);
         Answer(new GroupCall.Settle(id, default, [new(delivery.Token, outcome)]));
     }

@@ -8,7 +8,9 @@ namespace Gossip.Actors.Runtime;
 /// Changes run one at a time, so that two of them never act on the same message. Thread-safe.
 /// </summary>
 #pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
-internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
+internal sealed class GroupAdministration(
+    NodeContext node, GroupDirectory directory, GroupCalls calls, GroupDeadLetters deadLetters,
+    FailingMessages failing, GroupCatchUp catchUp, IPeerFloors peers, ISharedGroups? shared)
 #pragma warning restore CA1001
 {
     /// <summary>Every status names the messages last sent back, in up to 35 bytes each.</summary>
@@ -37,7 +39,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
                     }
                 }
 
-                await ChangeAsync(
+                await calls.ChangeAsync(
                     call => new GroupCall.Reset(id, call, progress)
                     {
                         Letters = LettersOf(repeated),
@@ -54,8 +56,8 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
     /// <exception cref="GossipException">not-caught-up: the group exists.</exception>
     public Task CreateAsync(GroupId id, MessageFrontier skipped, CancellationToken stop) =>
         StateOf(id).Exists
-            ? throw groups.CatchUp.Refuse(id)
-            : ChangeAsync(
+            ? throw catchUp.Refuse(id)
+            : calls.ChangeAsync(
                 call => new GroupCall.Reset(id, call, skipped) { IsProvisional = true }, stop);
 
     /// <summary>Also closes all dead letters, so that a new group of this name has none.</summary>
@@ -64,7 +66,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
             async () =>
             {
                 var open = await ListAnyAsync(id, stop).ConfigureAwait(false);
-                await ChangeAsync(
+                await calls.ChangeAsync(
                     call => new GroupCall.Delete(id, call) { Letters = LettersOf(open) }, stop)
                     .ConfigureAwait(false);
                 return true;
@@ -79,9 +81,9 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
             async () =>
             {
                 // The viewer of the database may have just begun an epoch.
-                if (groups.Seats is { } seats && seats.Covers(id.Topic))
+                if (shared?.Covers(id.Topic) == true)
                 {
-                    await seats.MergeGroupsAsync(id.Topic).WaitAsync(stop).ConfigureAwait(false);
+                    await shared.MergeGroupsAsync(id.Topic).WaitAsync(stop).ConfigureAwait(false);
                 }
 
                 await WaitForWorkersAsync(id, stop).ConfigureAwait(false);
@@ -157,21 +159,21 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
     {
         var workers = WorkersOf(id)
             .Where(worker => worker.Role != WorkerRole.Leaving).Select(worker => worker.Node);
-        return groups.DeadLetters.OriginalsOf(
-            id, new(id.Topic, node.Self.Did, [.. workers], groups.Peers));
+        return deadLetters.OriginalsOf(
+            id, new(id.Topic, node.Self.Did, [.. workers], calls.Stored ?? peers));
     }
 
     private async Task<FailureCommand> CommandAsync(
         GroupId id, string message, bool givesUp, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(message);
-        var place = await groups.Failing.LocateAsync(message, stop).ConfigureAwait(false);
+        var place = await failing.LocateAsync(message, stop).ConfigureAwait(false);
         return await InTurnAsync(
             async () =>
             {
                 var now = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
                 var command = FailingMessages.CommandFor(StateOf(id), message, place, givesUp, now);
-                await ChangeAsync(call => new GroupCall.Command(id, call, command), stop)
+                await calls.ChangeAsync(call => new GroupCall.Command(id, call, command), stop)
                     .ConfigureAwait(false);
                 return command;
             },
@@ -179,21 +181,21 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
     }
 
     private ImmutableArray<GroupStatus> WorkersOf(GroupId id) =>
-        groups.Directory.Find(id)?.View.Workers ?? [];
+        directory.Find(id)?.View.Workers ?? [];
 
     private GroupState StateOf(GroupId id) =>
-        groups.Directory.Find(id)?.View.State ?? GroupState.None;
+        directory.Find(id)?.View.State ?? GroupState.None;
 
     /// <summary>Does not join the dead-letter topic of a group without dead letters.</summary>
     private async Task<List<FailedMessage>> ListAnyAsync(GroupId id, CancellationToken stop) =>
-        groups.Directory.Find(id) is null || groups.DeadLetters.Count(id, StateOf(id)) == 0
+        directory.Find(id) is null || deadLetters.Count(id, StateOf(id)) == 0
             ? []
             : await SelectAsync(id, null, stop).ConfigureAwait(false);
 
     private async Task<List<FailedMessage>> SelectAsync(
         GroupId id, string? message, CancellationToken stop)
     {
-        var all = await groups.DeadLetters.ListAsync(id, StateOf(id), stop).ConfigureAwait(false);
+        var all = await deadLetters.ListAsync(id, StateOf(id), stop).ConfigureAwait(false);
         if (message is null)
         {
             return all;
@@ -217,8 +219,8 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
         var next = 0;
 
         // A viewer cannot publish a copy, and must not close a letter whose original may go first.
-        var isUnattended = groups.MayHaveWorkersAsync is { } mayHaveWorkers
-            && !await mayHaveWorkers(id, stop).ConfigureAwait(false);
+        var isUnattended = calls.Stored is { } stored
+            && !await stored.MayHaveWorkersAsync(id, stop).ConfigureAwait(false);
         try
         {
             while (next < selected.Count && messages.Count + republished.Count < SentBackMax)
@@ -252,7 +254,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
 
         if (reopened.Count > 0)
         {
-            await ChangeAsync(
+            await calls.ChangeAsync(
                 call => new GroupCall.Reopen(
                     id, call, MessageFrontier.Of(messages), LettersOf(reopened)),
                 stop).ConfigureAwait(false);
@@ -272,17 +274,14 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
     /// <remarks>The work that such a worker has not reported runs again, as after a crash.
     /// </remarks>
     private Task WaitForWorkersAsync(GroupId id, CancellationToken stop) =>
-        groups.Directory.WaitAsync(
+        directory.WaitAsync(
             id, view => view.Workers.All(worker => worker.State.Epoch.Is(view.State.Epoch)),
             WorkerSettings.DefaultTimeout, stop);
 
     private Task CloseAsync(GroupId id, List<FailedMessage> messages, CancellationToken stop) =>
         messages.Count == 0
             ? Task.CompletedTask
-            : ChangeAsync(call => new GroupCall.Discard(id, call, LettersOf(messages)), stop);
-
-    private Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop) =>
-        groups.ChangeAsync(change, stop);
+            : calls.ChangeAsync(call => new GroupCall.Discard(id, call, LettersOf(messages)), stop);
 
     private async Task<T> InTurnAsync<T>(Func<Task<T>> change, CancellationToken stop)
     {

@@ -5,13 +5,11 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Says why a group, or one of its workers, takes no messages although nothing fails.
 /// </summary>
-internal static class GroupNotices
+internal sealed class GroupNotices(CarriedTopics topics, GroupTopicReader reader, GroupCalls calls)
 {
-    /// <param name="view">The group.</param>
-    /// <param name="topic">Its topic.</param>
-    /// <param name="isUnattended">Whether messages wait, and the group has no worker.</param>
-    public static IEnumerable<NodeProblem> Of(GroupView view, TopicName topic, bool isUnattended)
+    public IEnumerable<NodeProblem> Of(GroupView view)
     {
+        var topic = topics.NameOf(view.Id.Topic);
         var isPaused = view.State.Pauses.IsGroupPaused;
         if (isPaused || view.Workers.Any(worker => worker.IsPausedAlone))
         {
@@ -31,7 +29,8 @@ internal static class GroupNotices
                 + ShellCommand.Format("gossip group resume", [topic.Value, view.Id.Name], option));
         }
 
-        if (isUnattended)
+        if (calls.KnowsWorkers && view is { State.Exists: true, Workers: [], Hold: null }
+            && view.Id.ExpectsDeadLetters && reader.LagOf(view.Id, view.State) > 0)
         {
             yield return Notice(
                 NodeProblemCodes.GroupNoWorkers,

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 /// Pauses and resumes consumer groups and single workers, and waits until the workers have
 /// followed. Thread-safe.
 /// </summary>
-internal sealed class GroupPausing(NodeContext node, GroupParts groups)
+internal sealed class GroupPausing(NodeContext node, GroupDirectory directory, GroupCalls calls)
 {
     /// <summary>The groups of MQTT's shared subscriptions follow their clients instead.</summary>
     public static bool StartsPaused(GroupId id, ConsumerGroupOptions worker, GossipOptions node) =>
@@ -28,7 +28,7 @@ internal sealed class GroupPausing(NodeContext node, GroupParts groups)
 
         // A worker that has just joined is listed only with its first status. Until then, the
         // directory may lack the group, which the wait would take for one that was forgotten.
-        var known = groups.Directory[id];
+        var known = directory[id];
         await WaitAsync(id, view => !IsOwnWorkerUnlisted(view), stop).ConfigureAwait(false);
         var workers = known.View.Workers;
         var chosen = worker is null ? null : Find(id, [.. workers], worker);
@@ -42,11 +42,11 @@ internal sealed class GroupPausing(NodeContext node, GroupParts groups)
         }
 
         var run = chosen?.Run ?? GroupPauses.Everyone;
-        await groups.ChangeAsync(call => new GroupCall.Pause(id, call, run, isPaused), stop)
+        await calls.ChangeAsync(call => new GroupCall.Pause(id, call, run, isPaused), stop)
             .ConfigureAwait(false);
         await WaitAsync(id, view => !IsInForce(view) || HaveFollowed(view), stop)
             .ConfigureAwait(false);
-        var last = groups.Directory[id].View;
+        var last = directory[id].View;
         return IsInForce(last) && HaveFollowed(last);
 
         bool IsInForce(GroupView view) => view.State.Pauses.Find(run)?.IsPaused == isPaused;
@@ -65,7 +65,7 @@ internal sealed class GroupPausing(NodeContext node, GroupParts groups)
         found = found.Count > 0 ? found : workers.FindAll(each => each.NodeName == name);
         return found is [var only] ? only : throw new GossipException(
             GossipErrorCodes.WorkerUnknown,
-            !groups.KnowsWorkers
+            !calls.KnowsWorkers
                 ? "The database does not store the workers of a group. To pause or resume a single "
                     + "one, ask a running node."
             : found.Count > 0
@@ -76,9 +76,9 @@ internal sealed class GroupPausing(NodeContext node, GroupParts groups)
     }
 
     private bool IsOwnWorkerUnlisted(GroupView view) =>
-        groups.Directory.FindWorker(view.Id) is { IsLeaving: false } && view.Hold is null
+        directory.FindWorker(view.Id) is { IsLeaving: false } && view.Hold is null
         && !view.Workers.Any(worker => worker.Node == node.Self.Did);
 
     private Task WaitAsync(GroupId id, Predicate<GroupView> condition, CancellationToken stop) =>
-        groups.Directory.WaitAsync(id, condition, GroupAdministration.WorkerPatience, stop);
+        directory.WaitAsync(id, condition, GroupAdministration.WorkerPatience, stop);
 }

@@ -11,8 +11,9 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 #pragma warning disable CA1001 // Its token source may be used by a handler that never returns.
 internal sealed class LocalWorker(
-    NodeContext node, GroupParts groups, GroupId id, TopicName topic, ConsumerGroupOptions options,
-    TypeSelection types, HandlerPool? sharedPool) : IFetchingWorker
+    NodeContext node, GroupDirectory directory, GroupCalls calls, GroupTopicReader reader,
+    GroupId id, TopicName topic, ConsumerGroupOptions options, TypeSelection types,
+    HandlerPool? sharedPool, ulong run) : IFetchingWorker
 #pragma warning restore CA1001
 {
     private readonly CancellationTokenSource _abort = new();
@@ -33,7 +34,7 @@ internal sealed class LocalWorker(
     {
         Types = types,
         SharedPool = sharedPool,
-        Run = groups.Run,
+        Run = run,
         NodeName = node.Options.NodeName,
         StartsPaused = GroupPausing.StartsPaused(id, options, node.Options),
         LabelOf = MessageLabel.Of,
@@ -60,7 +61,7 @@ internal sealed class LocalWorker(
     /// <exception cref="GossipException">group-joined, groups-too-many, stopped.</exception>
     public async Task JoinAsync()
     {
-        if (!groups.Directory.TryAdd(this))
+        if (!directory.TryAdd(this))
         {
             throw new GossipException(
                 "group-joined",
@@ -70,20 +71,20 @@ internal sealed class LocalWorker(
 
         try
         {
-            groups.Directory.ThrowIfClosed();
-            await groups.CallAsync<int>(call => new GroupCall.Join(id, call, Settings))
+            directory.ThrowIfClosed();
+            await calls.CallAsync<int>(call => new GroupCall.Join(id, call, Settings))
                 .ConfigureAwait(false);
         }
         catch (GossipException)
         {
-            groups.Directory.Remove(this);
+            directory.Remove(this);
             throw;
         }
     }
 
     /// <inheritdoc cref="GroupCall.WaitForWork"/>
     public Task WaitForWorkAsync() =>
-        groups.CallAsync<int>(call => new GroupCall.WaitForWork(id, call));
+        calls.CallAsync<int>(call => new GroupCall.WaitForWork(id, call));
 
     public async Task<FetchedBatch> FetchAsync(int messagesMax, TimeSpan wait) =>
         new(topic, await FetchAsync(messagesMax, wait, isForHandler: false).ConfigureAwait(false));
@@ -96,7 +97,7 @@ internal sealed class LocalWorker(
     {
         for (var until = node.Now.Elapsed + wait; !IsLeaving; wait = until - node.Now.Elapsed)
         {
-            var fetched = await groups.CallAsync<ImmutableArray<GroupDelivery>>(call =>
+            var fetched = await calls.CallAsync<ImmutableArray<GroupDelivery>>(call =>
                 new GroupCall.Fetch(id, call, messagesMax, wait)
                 {
                     IsForHandler = isForHandler,
@@ -143,7 +144,7 @@ internal sealed class LocalWorker(
     /// <summary>Returns the number of tokens that were still valid.</summary>
     public Task<int> SettleAsync(ImmutableArray<Settlement> settlements)
     {
-        var group = groups.Directory[id];
+        var group = directory[id];
         foreach (var (_, outcome, _) in settlements)
         {
             if (outcome is DeliveryOutcome.Handled or DeliveryOutcome.Failed)
@@ -154,7 +155,7 @@ internal sealed class LocalWorker(
             }
         }
 
-        return groups.CallAsync<int>(call => new GroupCall.Settle(id, call, settlements));
+        return calls.CallAsync<int>(call => new GroupCall.Settle(id, call, settlements));
     }
 
     public Task LeaveAsync() => LeaveAsync(TimeSpan.MaxValue);
@@ -171,22 +172,22 @@ internal sealed class LocalWorker(
 
             // A canceled handler gets a moment to return. If the call fails, the worker has ended
             // with its state machine.
-            Task leave = groups.CallAsync<int>(call => new GroupCall.Leave(id, call, grace * 1.5));
+            Task leave = calls.CallAsync<int>(call => new GroupCall.Leave(id, call, grace * 1.5));
             await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            foreach (var running in groups.Directory.Handlers.Of(this))
+            foreach (var running in directory.Handlers.Of(this))
             {
                 node.Logger.HandlerAbandoned(
                     id.Name, topic, IdOf(running), MessageLabel.Of(running));
             }
 
-            if (!groups.Directory.Handlers.Of(this).Any())
+            if (!directory.Handlers.Of(this).Any())
             {
                 // The timer would otherwise outlive the node.
                 abortTimer.Dispose();
             }
 
-            await groups.Directory.FlushAsync().ConfigureAwait(false);
-            groups.Directory.Remove(this);
+            await directory.FlushAsync().ConfigureAwait(false);
+            directory.Remove(this);
             _left.SetResult();
         }
 
@@ -196,7 +197,7 @@ internal sealed class LocalWorker(
     /// <summary>Counts a message of an unknown type, and logs the first of each type.</summary>
     public void ReportSkipped(GroupDelivery delivery, UnreadableMessageException reason)
     {
-        groups.Directory[id].Count(GroupCounter.Skipped, 1);
+        directory[id].Count(GroupCounter.Skipped, 1);
         if (IsFirstOfType(reason))
         {
             node.Logger.GroupSkipsUnknownType(id.Name, topic, IdOf(delivery), reason.ReasonForLog);
@@ -234,10 +235,10 @@ internal sealed class LocalWorker(
                 continue;
             }
 
-            var postponement = await groups.Reader.Expiry
+            var postponement = await reader.Expiry
                 .PrepareAsync(delivery.Entry.Entry, _leaving.Token).ConfigureAwait(false);
             message = MessageExpiry.Postpone(message, postponement);
-            if (groups.Reader.Expiry.PassesOver(message, decidesForOthers: true))
+            if (reader.Expiry.PassesOver(message, decidesForOthers: true))
             {
                 expired ??= [];
                 expired.Add(delivery.Token);
@@ -251,7 +252,7 @@ internal sealed class LocalWorker(
 
         ImmutableArray<Settlement> finished =
             [.. expired.Order().Select(token => new Settlement(token, DeliveryOutcome.Handled))];
-        await groups.CallAsync<int>(call => new GroupCall.Settle(id, call, finished))
+        await calls.CallAsync<int>(call => new GroupCall.Settle(id, call, finished))
             .ConfigureAwait(false);
         return fetched.RemoveAll(delivery => expired.Contains(delivery.Token));
     }
@@ -276,7 +277,7 @@ internal sealed class LocalWorker(
         var (count, first) = (0, DeliveryOutcome.Returned);
         try
         {
-            while (count < fetched.Length && !await groups.Reader
+            while (count < fetched.Length && !await reader
                 .IsRemovedAsync(id.Topic, fetched[count].Entry, fetched[count].Index, default)
                 .ConfigureAwait(false))
             {

@@ -42,7 +42,7 @@ internal sealed class MissingKeys(NodeContext node)
     /// <param name="group">The name of the worker's group.</param>
     /// <param name="topic">Its topic.</param>
     /// <param name="seats">Knows the applications of a shared database.</param>
-    public NodeProblem? FindProblem(string group, TopicName topic, SeatList? seats)
+    public NodeProblem? FindProblem(string group, TopicName topic, GroupSeats? seats)
     {
         var now = node.Now.Elapsed;
         foreach (var old in _last.Where(each => now - each.Value.At >= KeepTime))
@@ -65,8 +65,8 @@ internal sealed class MissingKeys(NodeContext node)
         };
     }
 
-    private static string NameOf(Did author, SeatList? seats) =>
-        seats?.Seats.FirstOrDefault(seat => seat.Did == author) is { } found
+    private static string NameOf(Did author, GroupSeats? seats) =>
+        seats?.Find(author) is { } found
             ? $"the application '{found.Application}' (node {author})"
             : $"the node {author}";
 

@@ -5,9 +5,17 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Starts this node's workers of consumer groups.</summary>
 internal sealed class WorkerStarter(
-    NodeContext context, MessageTypes messages, CarriedTopics topics, GroupParts groups,
-    GroupResolver resolver)
+    NodeContext context, NodeJobs jobs, MessageTypes messages, CarriedTopics topics,
+    TopicConditions conditions, GroupDirectory directory, GroupCalls calls,
+    GroupTopicReader topicReader, GroupResolver resolver)
 {
+    /// <summary>
+    /// The <see cref="WorkerSettings.Run"/>. A pause names a worker by it alone, so a count of this
+    /// node's starts would also name the workers of other nodes.
+    /// </summary>
+    private readonly ulong _run =
+        Buckets.HashOf($"{context.Self.Did} {context.Now.UnixMilliseconds}") | 1;
+
     /// <summary>Starts a worker that calls a handler.</summary>
     public async Task<LocalWorker> StartAsync<T>(
         string topic, string group, GroupHandler<T> handler,
@@ -73,7 +81,7 @@ internal sealed class WorkerStarter(
         JoinAllAsync(matching, group, options, TypeSelection.All, stop);
 
     /// <summary>The actor of the groups reports its own restart.</summary>
-    private void StartHandler(Job job, IFetchingWorker worker) => groups.Jobs.Start(job with
+    private void StartHandler(Job job, IFetchingWorker worker) => jobs.Start(job with
     {
         EndsOn = _ => worker.IsLeaving,
         IsExpected = e => e is GossipException
@@ -94,7 +102,7 @@ internal sealed class WorkerStarter(
     private HandlerLoop<T> LoopOf<T>(
         LocalWorker worker, HandlerFailureLog failures, GroupHandler<T> handler, BatchSizer sizer)
         where T : notnull =>
-        new(context, worker, groups.Directory.Handlers, messages, failures, handler, sizer);
+        new(context, worker, directory.Handlers, messages, failures, handler, sizer);
 
     private async Task<PatternWorker> JoinAllAsync(
         MatchingTopics matching, string group, ConsumerGroupOptions options, TypeSelection types,
@@ -104,15 +112,15 @@ internal sealed class WorkerStarter(
         GroupResolver.CheckName(group);
         _ = options.ToSettings(context.Self.Did);
         TopicPattern.CheckStart(options.Start);
-        groups.Directory.ThrowIfClosed();
+        directory.ThrowIfClosed();
         stop.ThrowIfCancellationRequested();
 
         // A topic that was joined while an existing group had no worker is handled in full.
         var exists = matching.Initial.Any(
-            topic => groups.Directory.Find(new(topic.Id, group)) is { View.State.Exists: true });
+            topic => directory.Find(new(topic.Id, group)) is { View.State.Exists: true });
         var pool = new HandlerPool();
         var worker = new PatternWorker(context, matching, group, JoinUnlessLeftAsync);
-        groups.Directory.Add(worker);
+        directory.Add(worker);
         try
         {
             await worker.StartAsync(exists ? StartAt.Beginning : options.Start).AbandonOn(stop)
@@ -146,16 +154,16 @@ internal sealed class WorkerStarter(
 
         // Otherwise, each new topic would undo a switch between two slots.
         PauseDecision? LastDecision() => matching.Current
-            .Select(topic => groups.Directory.Find(new(topic.Id, group)))
-            .Select(known => known?.View.State.Pauses.Find(groups.Run))
+            .Select(topic => directory.Find(new(topic.Id, group)))
+            .Select(known => known?.View.State.Pauses.Find(_run))
             .MaxBy(decision => decision?.Version);
     }
 
     /// <summary>The start also applies where the group would be held without it.</summary>
     private bool HasFormerName(TopicId topic, GroupOwner? worker) =>
-        worker is not null && groups.Directory.All.Any(known => known.Id.Topic == topic
+        worker is not null && directory.All.Any(known => known.Id.Topic == topic
             && WorkerHold.HasHandlerOf(worker, known.View.State)
-            && !groups.Directory.LocalGroups.Contains(known.Id));
+            && !directory.LocalGroups.Contains(known.Id));
 
     private async Task<LocalWorker> JoinAsync(
         string topic, string group, ConsumerGroupOptions options, TypeSelection types,
@@ -169,10 +177,11 @@ internal sealed class WorkerStarter(
         GroupId id, TopicName name, ConsumerGroupOptions options, TypeSelection types,
         HandlerPool? sharedPool, CancellationToken stop)
     {
-        var worker = new LocalWorker(context, groups, id, name, options, types, sharedPool)
+        var worker = new LocalWorker(
+            context, directory, calls, topicReader, id, name, options, types, sharedPool, _run)
         {
             Start = options.Start is StartAt.Oldest ? null : new(
-                context, groups.Reader, groups.Conditions, new(id.Topic, name), options.Start),
+                context, topicReader, conditions, new(id.Topic, name), options.Start),
         };
         if (worker.Start is { } finder)
         {
@@ -183,10 +192,10 @@ internal sealed class WorkerStarter(
         if (worker.Settings.Filter is { } filter)
         {
             context.Logger.GroupHasFilter(id.Name, name, filter);
-            groups.Reader.Patterns.Check(name, filter);
+            topicReader.Patterns.Check(name, filter);
         }
 
-        if (!groups.Directory.IsDurable)
+        if (!directory.IsDurable)
         {
             context.Logger.GroupHasProblem(
                 id.Name,

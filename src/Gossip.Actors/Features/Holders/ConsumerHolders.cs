@@ -6,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Finds what the groups, named subscriptions and topic actors have not finished.
 /// </summary>
 internal sealed class ConsumerHolders(
-    NodeFrame frame, GroupParts groups, TopicActors actors, OtherSeats? others)
+    NodeFrame frame, GroupFeature groups, TopicActors actors, OtherSeats? others)
 {
     private readonly NodeFacts _facts = frame.Facts;
     private readonly StoreAccess _storage = frame.Storage;
@@ -89,7 +89,7 @@ internal sealed class ConsumerHolders(
             .Where(view => view.State.Exists && view.Id.ExpectsDeadLetters))
         {
             var delivered = _facts.DeliveryOf(topic)?.Clock ?? VectorClock.Zero;
-            var waiting = groups.WaitingFor(view.Id, view.State);
+            var waiting = groups.Reader.WaitingFor(view.Id, view.State);
             var first = survey.Logs.ToDictionary(log => log, log => Math.Min(
                 delivered.Get(log) + 1,
                 waiting.Find(LogKey.Of(log))?.Steps[0].From.Seq ?? long.MaxValue));

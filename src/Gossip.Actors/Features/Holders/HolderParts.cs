@@ -4,7 +4,7 @@ namespace Gossip.Actors.Runtime;
 internal static class HolderParts
 {
     public static void AddTo(
-        NodeFrame frame, GroupParts groups, TopicActors actors, SiteRoster roster,
+        NodeFrame frame, GroupFeature groups, TopicActors actors, SiteRoster roster,
         OtherSeats? seats)
     {
         var consumers = new ConsumerHolders(frame, groups, actors, seats);

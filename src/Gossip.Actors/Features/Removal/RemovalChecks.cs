@@ -6,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Decides whether a topic may be left or purged, and says why not.</summary>
 internal sealed class RemovalChecks(
     NodeContext node, StoreAccess storage, NodeFacts facts, DeliveryWatermarks watermarks,
-    GroupParts groups, OnDemandActors actors, PeerCopies copies,
+    GroupFeature groups, OnDemandActors actors, PeerCopies copies,
     IReadOnlyList<ITopicConsumer> consumers)
 {
     /// <summary>Null unless the store is shared. It is set while the node is built.</summary>

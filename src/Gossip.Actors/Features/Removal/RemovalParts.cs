@@ -5,7 +5,7 @@ internal sealed class RemovalParts
 {
     public RemovalParts(
         NodeFrame frame, TopicAdministration administration, Publisher publisher,
-        TopicActors actors, GroupParts groups, PeerCopies copies, LatestTopics latest,
+        TopicActors actors, GroupFeature groups, PeerCopies copies, LatestTopics latest,
         NodeWithdrawals withdrawals)
     {
         var (node, storage, outputs) = (frame.Node, frame.Storage, frame.Outputs);

@@ -12,7 +12,7 @@ internal sealed class TopicLeaving(
     NodeContext node, StoreAccess storage, PendingCalls pendingCalls,
     DuplicateIdentityWrites foreignWrites, RetentionHolds holds, DeliveryWatermarks watermarks,
     CarriedTopics topics, SignalRouter router, SupervisedMachines machines,
-    TopicAdministration administration, GroupParts groups, StoredActorNames actorNames,
+    TopicAdministration administration, GroupFeature groups, StoredActorNames actorNames,
     OnDemandActors onDemand, RemovalChecks checks, LatestTopics latest)
 {
     /// <summary>Leaves a topic with its dead letters and its delayed messages.</summary>
@@ -229,7 +229,7 @@ internal sealed class TopicLeaving(
         await latest.CloseAsync(id).ConfigureAwait(false);
 
         // If the actor of the groups is restarting, it starts from the directory.
-        await ((Task)groups.CallAsync<int>(call => new GroupCall.ForgetTopic(id, call)))
+        await ((Task)groups.Calls.CallAsync<int>(call => new GroupCall.ForgetTopic(id, call)))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         groups.Directory.Forget(id);
         await groups.Directory.FlushAsync().ConfigureAwait(false);

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// See docs/internals/seats.md. Thread-safe.
 /// </summary>
 #pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
-internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeerFloors
+internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts)
 #pragma warning restore CA1001
 {
     /// <summary>Instances renew their seats, and look for messages, as often.</summary>
@@ -27,22 +27,18 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
     /// <summary>Says in whole sentences what the viewer leaves out of this database.</summary>
     public IReadOnlyList<string> Notes { get; private set; } = [];
 
-    IEnumerable<Did> IPeerFloors.KnownMembers => [];
-
     /// <summary>Replaces a job that may write with one that ends at once.</summary>
     public static Job Restrict(Job job) =>
         job.ServesViewers ? job : new(job.Name, job.Failure, _ => Task.CompletedTask);
 
     public void AddTo(
         NodeFrame frame, Publisher publisher, TopicAdministration administration,
-        TopicLeaving leaving, GroupParts groups, ISigner signer)
+        TopicLeaving leaving, GroupFeature groups, ISigner signer)
     {
-        var decisions = new GroupDecisions(frame.Node, store.Database, signer);
         publisher.Close(
             new(GossipErrorCodes.WriteRefused, "The viewer of a database cannot publish."));
-        groups.StoreDecision = call =>
-            call is GroupCall.ForgetTopic ? Task.CompletedTask : DecideAsync(call);
-        groups.MayHaveWorkersAsync = MayHaveWorkersAsync;
+        frame.Roles.Add<IStoredDecisions>(
+            new GroupDecisions(frame.Node, this, store, signer, RefreshAsync));
         frame.Lifecycle.OnStart(StartStage.Services, BeginAsync);
         frame.StartJobAt(StartStage.CatchUp, new(
             "database-view", "The viewer cannot read the database", RefreshAsync)
@@ -65,14 +61,6 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
             }
         }
 
-        // A decision that is stored has succeeded. The job reports a failure to read it.
-        async Task DecideAsync(GroupCall call)
-        {
-            await decisions.StoreAsync(call).ConfigureAwait(false);
-            await RefreshAsync(frame.Node.Stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
         async Task RefreshAsync(CancellationToken stop)
         {
             await _turn.WaitAsync(stop).ConfigureAwait(false);
@@ -90,22 +78,8 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts) : IPeer
         }
     }
 
-    List<Did> IPeerFloors.KeepersOf(TopicId topic) => [];
-
-    /// <summary>A seat has every entry that the viewer has. No other node can be asked.</summary>
-    Task<long?> IPeerFloors.FloorOfAsync(
-        Did peer, TopicId topic, LogId log, CancellationToken stop) =>
-        Task.FromResult<long?>(_seatKeys.Contains(peer) ? 1 : null);
-
-    /// <summary>Whether an instance runs that has the group, and that its owner admits.</summary>
-    private async Task<bool> MayHaveWorkersAsync(GroupId id, CancellationToken stop)
-    {
-        var stored = await store.ReadOtherGroupsAsync([id.Topic], stop).ConfigureAwait(false);
-        var rows = SeatGroups.Decode(stored).Where(row => row.Group == id).ToList();
-        var (seats, owner) = (Seats, GroupDecisions.Merge(rows.Select(row => row.State)).Owner);
-        return rows.Exists(row => seats.Find(row.Seat) is { } seat && seats.IsAwaited(seat)
-            && owner?.Admits(seat.Application) != false);
-    }
+    /// <summary>Whether a node has a seat, or had one.</summary>
+    public bool IsKeyOfSeat(Did node) => _seatKeys.Contains(node);
 
     private List<ViewedTopic> ReadDatabase(SqlSession session)
     {

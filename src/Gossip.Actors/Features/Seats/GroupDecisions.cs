@@ -9,20 +9,54 @@ namespace Gossip.Actors.Runtime;
 /// Applies an operator's decision to the stored state of a group, for a viewer. The viewer's own
 /// state is never changed, so it shows no decision that was not stored. Thread-safe.
 /// </summary>
-internal sealed class GroupDecisions(NodeContext node, ViewedDatabase viewed, ISigner signer)
+/// <param name="node">The viewer's node.</param>
+/// <param name="viewer">Knows the seats.</param>
+/// <param name="store">Reads the database.</param>
+/// <param name="signer">The viewer's key.</param>
+/// <param name="refresh">Lets the viewer read what the database has now.</param>
+internal sealed class GroupDecisions(
+    NodeContext node, DatabaseViewer viewer, ViewerStore store, ISigner signer,
+    Func<CancellationToken, Task> refresh) : IStoredDecisions
 {
     /// <summary>Instances look for decisions every second, and store the result at once.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    private readonly ViewedDatabase _database = viewed.ForWriting();
+    private readonly ViewedDatabase _database = store.Database.ForWriting();
+
+    public IEnumerable<Did> KnownMembers => [];
 
     public static GroupState Merge(IEnumerable<GroupState> states) =>
         states.Aggregate(GroupState.None, (merged, state) => merged.Merge(state));
 
-    /// <exception cref="GossipException">group-unknown, not-caught-up, store-….</exception>
+    public List<Did> KeepersOf(TopicId topic) => [];
+
+    /// <summary>A seat has every entry that the viewer has. No other node can be asked.</summary>
+    public Task<long?> FloorOfAsync(Did peer, TopicId topic, LogId log, CancellationToken stop) =>
+        Task.FromResult<long?>(viewer.IsKeyOfSeat(peer) ? 1 : null);
+
+    public async Task<bool> MayHaveWorkersAsync(GroupId id, CancellationToken stop)
+    {
+        var stored = await store.ReadOtherGroupsAsync([id.Topic], stop).ConfigureAwait(false);
+        var rows = SeatGroups.Decode(stored).Where(row => row.Group == id).ToList();
+        var (seats, owner) = (viewer.Seats, Merge(rows.Select(row => row.State)).Owner);
+        return rows.Exists(row => seats.Find(row.Seat) is { } seat && seats.IsAwaited(seat)
+            && owner?.Admits(seat.Application) != false);
+    }
+
     public async Task StoreAsync(GroupCall decision)
+    {
+        if (decision is not GroupCall.ForgetTopic)
+        {
+            await WriteAsync(decision).ConfigureAwait(false);
+
+            // A decision that is stored has succeeded. The job reports a failure to read it.
+            await refresh(node.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task WriteAsync(GroupCall decision)
     {
         var began = node.Now.Elapsed;
         using var turns = new SharedSession<SqlSession>(_database, _database.OpenReader());

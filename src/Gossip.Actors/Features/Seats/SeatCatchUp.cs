@@ -15,7 +15,7 @@ namespace Gossip.Actors.Runtime;
 /// start or a join, and for a step that polls its gate.
 /// </remarks>
 internal sealed class SeatCatchUp(NodeFrame frame, OtherSeats seats, TopicConditions conditions)
-    : ITopicPreparation
+    : ITopicPreparation, ISharedGroups
 {
     /// <summary>The job catches up once a second for a step that waits.</summary>
     private static readonly TimeSpan CurrentFor = 2 * SeatLease.RenewalInterval;
@@ -32,6 +32,8 @@ internal sealed class SeatCatchUp(NodeFrame frame, OtherSeats seats, TopicCondit
 
     private readonly SeatGroups _groups =
         new(frame.Node, seats.Store, frame.Topics, frame.Router, frame.Outputs.Calls);
+
+    public GroupSeats Seats => SeatGroups.Describe(seats.View?.List ?? SeatList.Empty);
 
     /// <summary>Whether the node catches up in a topic that it has joined.</summary>
     public bool Covers(TopicId topic) => _followed.ContainsKey(topic);
@@ -85,9 +87,6 @@ internal sealed class SeatCatchUp(NodeFrame frame, OtherSeats seats, TopicCondit
     public Task CatchUpAsync(TopicId topic) =>
         _followed.TryGetValue(topic, out var followed) ? FollowAsync(followed) : Task.CompletedTask;
 
-    /// <summary>Merges the progress that the other seats have stored for the topic's groups.
-    /// </summary>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task MergeGroupsAsync(TopicId topic)
     {
         try
@@ -104,7 +103,6 @@ internal sealed class SeatCatchUp(NodeFrame frame, OtherSeats seats, TopicCondit
         }
     }
 
-    /// <summary>Lists who may run in the other seats now; null if that is unknown.</summary>
     public async Task<IReadOnlyList<Did>?> ListOccupantsAsync(TopicId topic)
     {
         // The renewal reports a database that cannot be used.

@@ -24,6 +24,9 @@ internal sealed class SeatGroups
         (_router, _calls, _reading) = (router, calls, new(ReadAsync));
     }
 
+    public static GroupSeats Describe(SeatList list) =>
+        new([.. list.Seats.Select(s => new GroupSeat(s.Did, s.Application, list.IsOld(s)))]);
+
     /// <summary>
     /// Returns the states in the rows of several seats, without damaged ones. Progress counts only
     /// in its epoch and the next, so the oldest epoch comes first.

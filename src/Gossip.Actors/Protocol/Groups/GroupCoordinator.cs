@@ -34,6 +34,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private readonly Dictionary<TopicId, RememberedSets> _remembered = [];
     private readonly HashSet<Link> _members = [];
     private readonly Dictionary<TopicId, TopicCondition> _conditions = [];
+    private readonly Dictionary<TopicId, GroupSeats> _seats = [];
 
     /// <summary>For each link, its topics, and whether the peer takes part in their groups.
     /// </summary>
@@ -54,12 +55,6 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
     /// <summary>The memory for the messages that all workers have read.</summary>
     public EntryCache.Budget Budget { get; init; } = new(EntryCache.Budget.BytesMax);
-
-    /// <summary>Selects the topics in which the node catches up with other seats.</summary>
-    public Predicate<TopicId> ReadsSeats { get; init; } = _ => false;
-
-    /// <summary>Returns the seats of the node's shared database, or null without one.</summary>
-    public Func<SeatList?> Seats { get; init; } = () => null;
 
     /// <summary>
     /// A hub has each of its groups once for every site. Four such groups for 1,000 sites, with
@@ -110,6 +105,14 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 }
 
                 break;
+            case GroupSignal.SeatsListed(var topic, var seats):
+                _seats[topic] = seats;
+                foreach (var group in GroupsOf(topic))
+                {
+                    group.Seats = seats;
+                }
+
+                break;
             case GroupSignal.Restored(var id, var state):
                 Open(id, state.IsDeleted, now, outbox)?.Restore(state, outbox);
                 Find(id)?.Advance(now, outbox);
@@ -124,6 +127,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 _unreadable.Remove(topic);
                 _remembered.Remove(topic);
                 _conditions.Remove(topic);
+                _seats.Remove(topic);
                 _left.Add(topic);
                 outbox.Add(new GroupEffect.Done(call, 0));
                 break;
@@ -291,12 +295,9 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
         if (group is null)
         {
-            group = new(id, self, signer, draw, Turn, Budget, now)
+            group = new(id, self, signer, draw, Turn, Budget, () => UnregisteredIn(id.Topic), now)
             {
-                ReadsSeats = () => ReadsSeats(id.Topic),
-                Seats = () => ReadsSeats(id.Topic) ? Seats() : null,
-                Unregistered = () => GroupsOf(id.Topic).Where(other => other.Queue is null)
-                    .Select(other => (other.Id.Name, other.State)),
+                Seats = _seats.GetValueOrDefault(id.Topic),
             };
             _groups.TryAdd(id.Topic, new(StringComparer.Ordinal));
             _groups[id.Topic].Add(id.Name, group);
@@ -324,6 +325,11 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
     private IEnumerable<GroupReplica> GroupsOf(TopicId topic) =>
         _groups.GetValueOrDefault(topic)?.Values ?? Enumerable.Empty<GroupReplica>();
+
+    /// <summary>Lists the groups of a topic that have no worker on this node.</summary>
+    private IEnumerable<(string Name, GroupState State)> UnregisteredIn(TopicId topic) =>
+        GroupsOf(topic).Where(group => group.Queue is null)
+            .Select(group => (group.Id.Name, group.State));
 
     private GroupPeers PeersOf(TopicId topic) => new(
         [

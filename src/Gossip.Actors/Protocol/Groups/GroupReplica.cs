@@ -23,7 +23,8 @@ namespace Gossip.Actors.Protocol;
 /// </remarks>
 internal sealed class GroupReplica(
     GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, SuspectTurn turn,
-    EntryCache.Budget budget, ClockReading start)
+    EntryCache.Budget budget, Func<IEnumerable<(string Name, GroupState State)>> unregistered,
+    ClockReading start)
 {
     /// <summary>The work that a crash repeats. A status costs a signature and a commit.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
@@ -75,14 +76,8 @@ internal sealed class GroupReplica(
     /// <summary>Null unless the topic is in memory.</summary>
     public MemoryGroup? Memory { get; set; }
 
-    /// <summary>Whether workers continue from the progress that other seats have stored.</summary>
-    public required Func<bool> ReadsSeats { get; init; }
-
     /// <summary>The seats of the database that stores the progress; null without one.</summary>
-    public required Func<SeatList?> Seats { get; init; }
-
-    /// <summary>Lists the groups of the topic that have no worker on this node.</summary>
-    public required Func<IEnumerable<(string Name, GroupState State)>> Unregistered { get; init; }
+    public GroupSeats? Seats { get; set; }
 
     public void Restore(GroupState stored, Outbox outbox)
     {
@@ -142,13 +137,13 @@ internal sealed class GroupReplica(
             _state = _state with { Duplicates = _state.Duplicates + duplicates };
         }
 
-        var offered = Seats() is { } seats
+        var offered = Seats is { } seats
             ? _outside.Admit(status, sender.Did, _state, seats, outbox)
             : status.State;
         var hasOwnChanges = !ReferenceEquals(_state, _withoutOwnChanges);
         MergeFromPeer(offered, outbox);
-        if (!hasOwnChanges && Seats() is { } list && list.Find(status.Node) is { } seat
-            && !list.IsOld(seat) && _state.Epoch == _withoutOwnChanges.Epoch)
+        if (!hasOwnChanges && Seats?.Find(status.Node) is { HasOwnTables: false }
+            && _state.Epoch == _withoutOwnChanges.Epoch)
         {
             _withoutOwnChanges = _state;
         }
@@ -200,7 +195,7 @@ internal sealed class GroupReplica(
                 _worker?.Start = _worker.Settings.HasStart ? new(time, draw(), skipped) : null;
                 break;
             case GroupSignal.SeatsRead(_, var request):
-                if (Seats() is { } seats && _outside.NoteSeatsRead(_state, seats) is { } deferred)
+                if (Seats is { } seats && _outside.NoteSeatsRead(_state, seats) is { } deferred)
                 {
                     MergeFromPeer(deferred, outbox);
                 }
@@ -331,7 +326,7 @@ internal sealed class GroupReplica(
         {
             // Tokens of an earlier worker must not be valid. They stay exact as JSON numbers.
             var queue = new WorkQueue(id, settings, (long)(draw() >> 12), turn, budget);
-            _worker = new(id, self.Did, settings, queue, now, ReadsSeats())
+            _worker = new(id, self.Did, settings, queue, now, readsSeats: Seats is not null)
             {
                 AwaitedVersion = _others.NextVersion,
             };
@@ -453,7 +448,7 @@ internal sealed class GroupReplica(
 
     private TimeSpan AdvanceWorker(GroupWorker worker, ClockReading clock, Outbox outbox)
     {
-        if (WorkerHold.Find(worker.Settings, _state, Unregistered) is var hold
+        if (WorkerHold.Find(worker.Settings, _state, unregistered) is var hold
             && hold != worker.Hold)
         {
             worker.SetHold(hold, _others.NextVersion, clock.Elapsed);

@@ -5,6 +5,12 @@ namespace Gossip.Actors.Protocol;
 /// <summary>A fact, a timer or an answer for the <see cref="GroupCoordinator"/>.</summary>
 internal abstract record GroupSignal : Signal.ForGroups
 {
+    /// <summary>
+    /// The node stores the groups of a topic in a database with these seats. Until it is told, a
+    /// topic has none.
+    /// </summary>
+    public sealed record SeatsListed(TopicId Topic, GroupSeats Seats) : GroupSignal;
+
     /// <summary>The state of a group as this node or another seat has stored it.</summary>
     public sealed record Restored(GroupId Group, GroupState State) : GroupSignal;
 

@@ -19,7 +19,7 @@ internal sealed class OutsideProgress(GroupId group, Did self, long firstVersion
 
     /// <summary>Returns the part of a status's state that counts now.</summary>
     public GroupState Admit(
-        GroupStatus status, Did sender, GroupState own, SeatList seats, Outbox outbox)
+        GroupStatus status, Did sender, GroupState own, GroupSeats seats, Outbox outbox)
     {
         if (IsFirstHand(status, sender, own, seats))
         {
@@ -42,7 +42,7 @@ internal sealed class OutsideProgress(GroupId group, Did self, long firstVersion
     }
 
     /// <summary>Returns what counts of the deferred states, or null if there are none.</summary>
-    public GroupState? NoteSeatsRead(GroupState own, SeatList seats)
+    public GroupState? NoteSeatsRead(GroupState own, GroupSeats seats)
     {
         var admitted = _deferred is null ? null : Limit(_deferred, own, seats);
         (_deferred, _hasReadSeats) = (null, true);
@@ -53,10 +53,10 @@ internal sealed class OutsideProgress(GroupId group, Did self, long firstVersion
     /// A group that this database has not recorded yet, or that has moved to another application
     /// since, takes all progress. Otherwise only what operators have decided counts.
     /// </summary>
-    private static GroupState Limit(GroupState offered, GroupState own, SeatList seats) =>
+    private static GroupState Limit(GroupState offered, GroupState own, GroupSeats seats) =>
         own.Owner is { } recorded && GroupOwner.Merge(recorded, offered.Owner) is { } owner
         && (owner.Application, owner.Time) == (recorded.Application, recorded.Time)
-        && seats.Seats.Any(seat => owner.Admits(seat.Application))
+        && seats.All.Any(seat => owner.Admits(seat.Application))
             ? offered with { Progress = FindDecided(offered, own) }
             : offered;
 
@@ -84,7 +84,7 @@ internal sealed class OutsideProgress(GroupId group, Did self, long firstVersion
     /// Whether the author has a seat in this database, or runs a worker of the group. A relayed
     /// status can be from before a restore, unless its author has heard from this run of the node.
     /// </summary>
-    private bool IsFirstHand(GroupStatus status, Did sender, GroupState own, SeatList seats)
+    private bool IsFirstHand(GroupStatus status, Did sender, GroupState own, GroupSeats seats)
     {
         var isWorker = status.Types is not null && (status.Application.Length == 0
             || GroupOwner.Merge(own.Owner, status.State.Owner)?.Admits(status.Application) == true);

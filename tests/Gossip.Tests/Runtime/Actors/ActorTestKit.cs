@@ -89,16 +89,15 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Trust = new(
             Node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
             Topics, Publisher, null!, null);
-        var groups = new GroupParts(
-            Node, jobs, Storage, Outputs.Watermarks, Topics, null!, Publisher, Calls, incoming,
-            conditions, peers)
-        {
-            Peers = null!,
-        };
-        Parts = Parts with
-        {
-            FeatureMachines = [new GroupsInCore(Node, effects, Topics, groups, _signer)],
-        };
+        var reader = new GroupTopicReader(incoming, Outputs.Watermarks);
+        var letters = new GroupDeadLetters(
+            Node, jobs, Storage, Topics, null!, Publisher, reader, Outputs.Watermarks,
+            new(Node, Topics, conditions, peers));
+        var directory = new GroupDirectory(Node, jobs, Storage.Store, Topics, letters);
+        var groups = new GroupMachine(machine => new(
+            machine, Node, effects, _signer, Topics, directory, reader, letters, conditions, peers,
+            shared: null));
+        Parts = Parts with { FeatureMachines = [groups] };
     }
 
     private protected TrustService Trust { get; }

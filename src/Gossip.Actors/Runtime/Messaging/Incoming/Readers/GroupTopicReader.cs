@@ -79,6 +79,12 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
     public MessageFrontier Readable(TopicId topic) =>
         Delivered(topic).Except(incoming.FrontiersOf(topic).Missing);
 
+    /// <summary>The messages that are delivered here, and that a group has not finished.</summary>
+    public MessageFrontier WaitingFor(GroupId id, GroupState state) =>
+        Readable(id.Topic).Except(state.Progress);
+
+    public long LagOf(GroupId id, GroupState state) => WaitingFor(id, state).CountEntries();
+
     /// <summary>Returns the messages that lie before a start.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<MessageFrontier> BeforeAsync(
