@@ -35,8 +35,7 @@ internal sealed partial class DelayedMessages : IScheduleStore
         _topics = new(_node, frame.Topics, administration, _parts);
         Recurring = new(_parts, _topics);
 
-        // It is set afterwards, because schedules are written through that pipeline themselves.
-        _outgoing.Schedules = this;
+        frame.Roles.Add<IScheduleStore>(this);
         frame.Roles.Add<IEffectRecipient>(_topics);
         frame.Roles.Add<ITopicConsumer>(Recurring);
         frame.Lifecycle.OnStart(StartStage.Intake, _topics.StartAll);

@@ -368,9 +368,7 @@ internal sealed class TopicReplicaActor(
         try
         {
             await new PassedWithdrawals(storage, topic.Id)
-                .RecordAsync(
-                    withdrawn, new(storage, watermarks, facts, topic.Id, Node.Clock, Node.Self.Did),
-                    default)
+                .RecordAsync(withdrawn, new(storage, watermarks, facts, topic.Id), default)
                 .ConfigureAwait(false);
         }
         catch (GossipException)

@@ -29,14 +29,14 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
     /// <summary>Call this method while the messages still have their positions.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task RecordAsync(
-        MessageFrontier withdrawn, TopicFrontiers frontiers, CancellationToken stop)
+        MessageFrontier withdrawn, DeliveryOrder order, CancellationToken stop)
     {
         var readers = await storage.AskAsync(store => store.ReadersAsync(topic, stop))
             .ConfigureAwait(false);
         foreach (var reader in readers.Where(reader => !TopicMarks.IsHidden(reader.Name)))
         {
             var offset = new MessageOffset(reader.Position, reader.Payloads);
-            var passed = await frontiers.BeforeAsync(offset, stop).ConfigureAwait(false);
+            var passed = await order.BeforeAsync(offset, stop).ConfigureAwait(false);
             await Task.WhenAll(passed.Intersect(withdrawn).Ranges.Select(range => storage.DoAsync(
                 store => store.WriteReaderAsync(topic, MarkOf(reader.Name, range), stop))))
                 .ConfigureAwait(false);
@@ -44,7 +44,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
 
         if (storage.Features.Database is SharedStore shared)
         {
-            await storage.DoAsync(_ => RecordForOthersAsync(shared, withdrawn, frontiers, stop))
+            await storage.DoAsync(_ => RecordForOthersAsync(shared, withdrawn, order, stop))
                 .ConfigureAwait(false);
         }
     }
@@ -70,7 +70,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
 
     /// <summary>The other seats learn of a closure only when the positions are gone.</summary>
     private async Task RecordForOthersAsync(
-        SharedStore shared, MessageFrontier withdrawn, TopicFrontiers frontiers,
+        SharedStore shared, MessageFrontier withdrawn, DeliveryOrder order,
         CancellationToken stop)
     {
         var readers = await shared.Writer
@@ -80,7 +80,7 @@ internal sealed class PassedWithdrawals(StoreAccess storage, TopicId topic)
         foreach (var alike in readers.Where(reader => !TopicMarks.IsHidden(reader.Place.Name))
             .GroupBy(reader => new MessageOffset(reader.Place.Position, reader.Place.Payloads)))
         {
-            var passed = await frontiers.BeforeAsync(alike.Key, stop).ConfigureAwait(false);
+            var passed = await order.BeforeAsync(alike.Key, stop).ConfigureAwait(false);
             marks.AddRange(
                 from range in passed.Intersect(withdrawn).Ranges
                 from reader in alike

@@ -26,7 +26,8 @@ internal sealed class MessagingParts
             node, storage, outputs.ReplicationAcks, frame.Router, frame.Calls, explainMissingAcks);
         var writer = new BatchWriter(types, node.Options.Sizes, node.Clock);
         var repeats = new RepeatFinder(node, Ids, KeyRecovery, Publisher.ThrowIfClosed);
-        Outgoing = new(writer, new HeaderReview(node.Logger), repeats, Publisher, PeerWait)
+        var schedules = frame.Roles.Of<IScheduleStore>();
+        Outgoing = new(writer, new(node.Logger), repeats, Publisher, PeerWait, schedules)
         {
             Order = node.Options.HasSeat ? Publisher.CreateOrder(facts) : null,
         };

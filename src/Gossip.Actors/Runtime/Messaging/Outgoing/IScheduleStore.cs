@@ -2,7 +2,9 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Takes the delayed messages out of the <see cref="OutgoingPipeline"/>.</summary>
+/// <summary>
+/// The role of the feature that takes delayed messages out of the <see cref="OutgoingPipeline"/>.
+/// </summary>
 internal interface IScheduleStore
 {
     /// <summary>

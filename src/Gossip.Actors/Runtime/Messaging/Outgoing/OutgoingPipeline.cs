@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class OutgoingPipeline(
     BatchWriter writer, HeaderReview headers, RepeatFinder repeats, Publisher publisher,
-    PeerWait peers)
+    PeerWait peers, IReadOnlyList<IScheduleStore> schedules)
 {
     private static readonly PublishOptions InOrder = new() { SkipsCatchUp = true };
 
@@ -28,8 +28,9 @@ internal sealed class OutgoingPipeline(
     /// <summary>Null unless the node has a seat in a shared database.</summary>
     public KeyOrder? Order { get; init; }
 
-    /// <summary>Is set before the first publish. It writes through this pipeline itself.</summary>
-    public IScheduleStore? Schedules { get; set; }
+    private IScheduleStore Schedules => schedules is [var only] ? only : throw new GossipException(
+        GossipErrorCodes.WriteRefused,
+        "Nothing was published, because this node was built without delayed messages.");
 
     /// <summary>Returns a message as it would be committed now.</summary>
     /// <exception cref="GossipException">The message could not be published.</exception>
@@ -177,7 +178,7 @@ internal sealed class OutgoingPipeline(
             Array.FindAll(messages, m => m is { IsDelayed: true, Receipt: null, Original: null });
         if (delayed.Length > 0)
         {
-            await Schedules!.StoreAsync(topic, delayed).ConfigureAwait(false);
+            await Schedules.StoreAsync(topic, delayed).ConfigureAwait(false);
         }
 
         if (Array.Exists(messages, m => m is { IdSource: IdSource.Caller, KeepsFirstTime: true }))

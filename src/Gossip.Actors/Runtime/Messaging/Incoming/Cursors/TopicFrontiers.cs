@@ -105,34 +105,9 @@ internal sealed class TopicFrontiers(
             return after;
         });
 
-    /// <summary>Returns the messages before a place in this node's order.</summary>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<MessageFrontier> BeforeAsync(MessageOffset offset, CancellationToken stop)
-    {
-        if (offset == default || Delivery is not { } delivery)
-        {
-            return MessageFrontier.Empty;
-        }
-
-        var before = Logs.PastOf(delivery);
-        if (offset.Position < delivery.Position)
-        {
-            var later = await storage.AskAsync(
-                store => IOrderIndex.Of(store, topic).SlotsAfterAsync(topic, offset.Position, stop))
-                .ConfigureAwait(false);
-            before = before.Except(MessageFrontier.Of(
-                later.Select(slots => MessageRange.Of(LogKey.Of(slots.Log), slots.Slots))));
-        }
-
-        return offset.Messages > 0
-            && await new TopicReader(storage, watermarks, topic)
-                .FindAsync(offset.Position + 1, stop).ConfigureAwait(false) is { Dot: var dot } next
-            ? before.Add(new(
-                LogKey.Of(dot.Log),
-                new(dot.Seq, 0),
-                new MessageSlot(dot.Seq, offset.Messages - 1).Next(next.PayloadCount)))
-            : before;
-    }
+    /// <inheritdoc cref="DeliveryOrder.BeforeAsync"/>
+    public Task<MessageFrontier> BeforeAsync(MessageOffset offset, CancellationToken stop) =>
+        new DeliveryOrder(storage, watermarks, facts, topic).BeforeAsync(offset, stop);
 
     /// <summary>
     /// Returns the messages before a place that this node still holds. A deleted or lost entry has
