@@ -139,8 +139,15 @@ internal sealed class NodeCore
             using (setup.Stages.Begin(StartStage.Build))
             {
                 core = new(system, setup, logger);
-                node = extend(core);
-                core.AddLastSteps();
+                try
+                {
+                    node = extend(core);
+                }
+                finally
+                {
+                    // One of them stops the supervisor, which runs already.
+                    core.AddLastSteps();
+                }
             }
 
             await core.Lifecycle.StartAsync(stop).ConfigureAwait(false);
