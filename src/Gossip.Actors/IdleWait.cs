@@ -10,7 +10,9 @@ namespace Gossip.Actors;
 /// Finds out whether a node has work left. It waits in real time, because the clock of a test may
 /// stand still. Thread-safe.
 /// </summary>
-internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, MachineCalls calls)
+internal sealed class IdleWait(
+    GossipNode node, DeliveryWatermarks watermarks, MachineCalls calls,
+    IEnumerable<Task> consumerStarts)
 {
     /// <summary>Allows for a busy build server, and for a node that waits for members in vain.
     /// </summary>
@@ -18,7 +20,7 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, M
 
     public const string StillPublishing = "Messages are still being published.";
 
-    public const string ConsumersNotStarted = "The host has not started its consumers.";
+    private const string ConsumersNotStarted = "The host has not started its consumers.";
 
     /// <summary>A hub can have thousands of topics, and the message must stay readable.</summary>
     private const int NamedMax = 20;
@@ -28,7 +30,8 @@ internal sealed class IdleWait(GossipNode node, DeliveryWatermarks watermarks, M
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private ImmutableList<Outbox> _outboxes = [];
-    private ImmutableList<(Task Started, string Description)> _starts = [];
+    private ImmutableList<(Task Started, string Description)> _starts =
+        [(Task.WhenAll(consumerStarts), ConsumersNotStarted)];
 
     /// <summary>Finds messages that are due, but have not been published.</summary>
     public delegate Task<IEnumerable<PendingWork>> Outbox(CancellationToken stop);

@@ -2,7 +2,6 @@ using Gossip.Actors.Delayed;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Packages;
 using Gossip.Actors.Requests;
-using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -16,41 +15,38 @@ internal sealed class NodeFeatures
     {
         var (frame, messaging, conditions) = (core.Frame, core.Messaging, core.Conditions);
         var (topics, publisher) = (core.Administration.Topics, messaging.Publisher);
-        var (resources, peers) = (core.Setup.Resources, core.Peers);
+        var (setup, signer, peers) = (core.Setup, core.Setup.Resources.Signer, core.Peers);
 
-        var others = OtherSeats.Add(frame, core.Setup.Seat?.Lease, conditions);
-        TopicActors = TopicActors.Build(frame, messaging, topics, conditions);
-        Latest = LatestTopics.Build(frame, conditions, core.Gates, publisher, TopicActors.AreIn);
-        MemberTopics.AddTo(frame, topics, Latest);
-        Withdrawals = NodeWithdrawals.Build(frame, messaging, Latest);
-        Trust = TrustService.Build(frame, publisher, topics, core.Setup.Parts.Trust);
+        var others = OtherSeats.Add(frame, setup.Seat?.Lease, conditions);
+        TopicActors = TopicActors.Add(frame, messaging, topics, conditions);
+        Latest = LatestTopics.Add(frame, conditions, core.Gates, publisher, TopicActors.AreIn);
+        MemberTopics.Add(frame, topics, Latest);
+        Withdrawals = NodeWithdrawals.Add(frame, messaging, Latest);
+        Trust = TrustService.Add(frame, publisher, topics, setup.Parts.Trust);
         Tracing = new(frame, core.Tracer, peers, TopicActors);
-        Viewer = resources.Store is ViewerStore viewed ? new(viewed, frame.Facts) : null;
         Groups = new(
-            node, frame, messaging, topics, conditions, core.ExpectedPeers, core.Copies,
-            resources.Signer, others?.CatchUp);
+            node, frame, messaging, topics, conditions, core.ExpectedPeers, core.Copies, signer,
+            others?.CatchUp);
         Backlogs = new(frame.Storage, frame.Watermarks, frame.Facts, frame.Node.Time);
         Fleet = new(frame, core.Administration, Latest, Backlogs);
         Removal = new(
             frame, topics, publisher, TopicActors, Groups, core.Copies, Latest, Withdrawals);
         Seats = SeatUpkeep.Add(
-            frame, others, core.Setup.Seat?.Transport, peers, topics, Removal, TopicActors, Latest,
+            frame, others, setup.Seat?.Transport, peers, topics, Removal, TopicActors, Latest,
             Groups.Directory);
-        Viewer?.AddTo(frame, publisher, topics, Removal.Leaving, Groups, resources.Signer);
-        HolderParts.AddTo(frame, Groups, TopicActors, Fleet.Roster, others);
-        Growth = UnlimitedGrowth.Build(frame, Latest);
+        Viewer = DatabaseViewer.Add(frame, publisher, topics, Removal.Leaving, Groups, signer);
+        HolderParts.Add(frame, Groups, TopicActors, Fleet.Roster, others);
+        Growth = UnlimitedGrowth.Add(frame, Latest);
 
         // These are built on the public API.
         ConsumerGroups = new(node, frame.Node, frame.Topics, Groups);
         Delayed = new(node, frame, core.Gates, topics, messaging);
-        Finder = MessageFinder.Build(frame, Groups, Delayed);
-        var eraser = new MessageEraser(frame, publisher, Latest, Seats?.Deletion);
-        Erasing = new(frame, eraser, TopicActors, Delayed, Finder.Keys, Seats?.CatchUp);
+        Finder = MessageFinder.Add(frame, Groups, Delayed);
+        Erasing = new(frame, publisher, TopicActors, Latest, Delayed, Finder.Keys, Seats);
         Requests = new(node, frame, Fleet.Roster, topics, publisher);
         Entities = new(node, frame);
         Mqtt = new(node);
-        Idle = new(node, frame.Watermarks, frame.Calls);
-        Idle.AddStart(Task.WhenAll(core.Setup.Parts.ConsumerStarts), IdleWait.ConsumersNotStarted);
+        Idle = new(node, frame.Watermarks, frame.Calls, setup.Parts.ConsumerStarts);
         Metrics = new(node, frame, core.Status.Node, Requests.Counters);
     }
 

@@ -17,7 +17,7 @@ internal sealed class MemberTopics(
 
     private readonly OfferedMemberTopics _offers = new();
 
-    public static void AddTo(
+    public static void Add(
         NodeFrame frame, TopicAdministration administration, LatestTopics latest)
     {
         if (frame.Node is { Options.JoinsMemberTopics: false, Self.Application: 0 })

@@ -20,12 +20,12 @@ internal sealed class Erasing
     private readonly LetterErasure _letters;
 
     public Erasing(
-        NodeFrame frame, MessageEraser eraser, TopicActors actors, DelayedMessages delayed,
-        KeyLookup keys, SeatCatchUp? seats)
+        NodeFrame frame, Publisher publisher, TopicActors actors, LatestTopics latest,
+        DelayedMessages delayed, KeyLookup keys, SeatUpkeep? seats)
     {
-        (_frame, _eraser, _delayed, _seats) = (frame, eraser, delayed, seats);
-        _keys = keys;
-        _letters = new(frame, actors, eraser);
+        (_frame, _delayed, _keys, _seats) = (frame, delayed, keys, seats?.CatchUp);
+        _eraser = new(frame, publisher, latest, seats?.Deletion);
+        _letters = new(frame, actors, _eraser);
         frame.StartJobAt(StartStage.Intake, _letters.Job);
     }
 

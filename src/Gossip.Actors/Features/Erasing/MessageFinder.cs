@@ -19,7 +19,7 @@ internal sealed class MessageFinder(
 
     public KeyLookup Keys => keys;
 
-    public static MessageFinder Build(NodeFrame frame, GroupFeature groups, DelayedMessages delayed)
+    public static MessageFinder Add(NodeFrame frame, GroupFeature groups, DelayedMessages delayed)
     {
         var keys = new KeyLookup(frame);
         frame.StartJobAt(StartStage.Intake, keys.Job);

@@ -3,7 +3,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Builds the list of those for whom retention spares entries.</summary>
 internal static class HolderParts
 {
-    public static void AddTo(
+    public static void Add(
         NodeFrame frame, GroupFeature groups, TopicActors actors, SiteRoster roster,
         OtherSeats? seats)
     {

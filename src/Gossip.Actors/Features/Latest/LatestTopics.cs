@@ -22,7 +22,7 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
 
     public long MemoryUsed => parts.Memory.Used;
 
-    public static LatestTopics Build(
+    public static LatestTopics Add(
         NodeFrame frame, TopicConditions conditions, ActionGates gates, Publisher publisher,
         Func<TopicName, bool> hasActors)
     {

@@ -31,7 +31,19 @@ internal sealed class DatabaseViewer(ViewerStore store, NodeFacts facts)
     public static Job Restrict(Job job) =>
         job.ServesViewers ? job : new(job.Name, job.Failure, _ => Task.CompletedTask);
 
-    public void AddTo(
+    /// <summary>Returns null unless the node only shows a shared database.</summary>
+    public static DatabaseViewer? Add(
+        NodeFrame frame, Publisher publisher, TopicAdministration administration,
+        TopicLeaving leaving, GroupFeature groups, ISigner signer)
+    {
+        var viewer = frame.Storage.Features.Database is ViewerStore viewed
+            ? new DatabaseViewer(viewed, frame.Facts)
+            : null;
+        viewer?.AddTo(frame, publisher, administration, leaving, groups, signer);
+        return viewer;
+    }
+
+    private void AddTo(
         NodeFrame frame, Publisher publisher, TopicAdministration administration,
         TopicLeaving leaving, GroupFeature groups, ISigner signer)
     {

@@ -30,7 +30,7 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
 
     IEnumerable<TopicActorStatus> ITopicConsumer.Actors => All;
 
-    public static TopicActors Build(
+    public static TopicActors Add(
         NodeFrame frame, MessagingParts messaging, TopicAdministration administration,
         TopicConditions conditions)
     {

@@ -114,7 +114,7 @@ internal sealed class TrustService(
         }
     }
 
-    public static TrustService Build(
+    public static TrustService Add(
         NodeFrame frame, Publisher publisher, TopicAdministration topics, ITrustSource? own)
     {
         var trust = new TrustService(

@@ -28,7 +28,7 @@ internal sealed class NodeWithdrawals(
 
     public IWithdrawalHost Host => host;
 
-    public static NodeWithdrawals Build(
+    public static NodeWithdrawals Add(
         NodeFrame frame, MessagingParts messaging, LatestTopics latest)
     {
         var host = new WithdrawalHost(

@@ -29,7 +29,7 @@ internal sealed partial class UnlimitedGrowth(
         IsExpected = e => e is GossipException,
     };
 
-    public static UnlimitedGrowth Build(NodeFrame frame, LatestTopics latest)
+    public static UnlimitedGrowth Add(NodeFrame frame, LatestTopics latest)
     {
         var growth = new UnlimitedGrowth(frame.Node, frame.Storage, frame.Topics, latest);
         if (frame.Node.Options.HasSeat)
