@@ -78,7 +78,7 @@ public sealed class AdmissionTests
 
     [Theory]
     [InlineData("valid seat copy", "None")]
-    [InlineData("self", "None")]
+    [InlineData("self", "None PeerHasNoSecret")]
     [InlineData("wrong", "NotMember DifferentSecret")]
     [InlineData("refuses", "ByPeer NotAccepted")]
     [InlineData("valid listed invited lost-seat", "SeatNotHeld")]
@@ -97,7 +97,8 @@ public sealed class AdmissionTests
         var admission = Admission.Decide(rules, credentials);
 
         Assert.Equal(expected, $"{admission.Cause} {admission.Problem}".TrimEnd());
-        Assert.Equal(expected != "None", admission.Standing == PeerStanding.Refused);
+        Assert.Equal(
+            admission.Cause != RefusalCause.None, admission.Standing == PeerStanding.Refused);
     }
 
     [Theory]
