@@ -7,6 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class ConsumerHolders(
     NodeFrame frame, GroupFeature groups, TopicActors actors, OtherSeats? others)
+    : IHolderSource
 {
     private readonly NodeFacts _facts = frame.Facts;
     private readonly StoreAccess _storage = frame.Storage;

@@ -9,6 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// it has. For one that is away, the position up to which it had everything is stored.
 /// </summary>
 internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster, SharedHolds? shared)
+    : IHolderSource
 {
     /// <summary>The position of a peer that does not replicate the topic.</summary>
     private const long WantsNothing = long.MaxValue;

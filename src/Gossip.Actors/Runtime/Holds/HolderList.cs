@@ -9,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// sources in each sweep, and ends the holds against quotas of those that have stayed away.
 /// </summary>
 internal sealed class HolderList(
-    NodeContext node, IEntryStore store, CarriedTopics topics, HolderList.Source[] sources)
+    NodeContext node, IEntryStore store, CarriedTopics topics, IReadOnlyList<IHolderSource> sources)
 {
     private static readonly Hold Everything = new(null);
 
@@ -17,9 +17,6 @@ internal sealed class HolderList(
         _records = new();
 
     private volatile bool _hasStarted;
-
-    /// <summary>Lists who needs entries of a topic.</summary>
-    public delegate Task<List<Sighting>> Source(HolderSurvey survey, CancellationToken stop);
 
     /// <summary>Call it when the node has loaded its consumers and the peers that it knows.
     /// </summary>
@@ -79,7 +76,7 @@ internal sealed class HolderList(
         List<Sighting> found = [];
         foreach (var source in sources)
         {
-            found.AddRange(await source(survey, stop).ConfigureAwait(false));
+            found.AddRange(await source.ListAsync(survey, stop).ConfigureAwait(false));
         }
 
         List<Hold> holds = [];

@@ -184,6 +184,9 @@ internal sealed class NodeCore
             Frame, Setup.StoreLifetime, Messaging.Publisher, Tracer, Copies, ExpectedPeers);
         Lifecycle.OnStart(StartStage.Topics, StartStoredTopicsAsync);
         Actors.AddTo(Lifecycle);
+        var holders = Outputs.Holds.Holders =
+            new(Context, StoreAccess.Store, Topics, Frame.Roles.Of<IHolderSource>());
+        Lifecycle.OnStart(StartStage.CatchUp, holders.Start);
         Frame.Roles.Complete();
     }
 
