@@ -69,6 +69,21 @@ public sealed class HandledSlotTests
         Assert.All(_author.Asked, asked => Assert.Equal(default, asked));
     }
 
+    [Fact]
+    public void Readers_learn_of_entries_that_an_imported_seat_had_deleted()
+    {
+        var first = ReplicaRig.Write(new(3), 1, null, "deleted");
+        _author.Facts = new() { AcceptsGaps = true };
+        _author.Announce(ReplicaRig.Write(new(3), 2, first, "kept"));
+
+        _author.Tell(new Imported(Topic, default)
+        {
+            Deleted = [new(first.Dot.Log, IntervalSet.UpTo(1), null)],
+        });
+
+        Assert.Equal(1, _author.Missed.Sum());
+    }
+
     private void RestartConfirmed()
     {
         _author.Draw = () => 8;

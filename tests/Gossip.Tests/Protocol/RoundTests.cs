@@ -37,6 +37,18 @@ public sealed class RoundTests
     }
 
     [Fact]
+    public void A_round_that_the_peer_began_names_that_peer_in_its_result()
+    {
+        Begin(Snapshot(1));
+        var summary = new GossipMessage.AntiEntropy(9, true, RoundStep.Summary, _summary, []);
+        var asked = Told<Signal.TakeSnapshot>(Ask(new Signal.Received(Link, Their, summary, 0)));
+
+        var effects = Ask(new Signal.SnapshotTaken(Link, asked.Single().Round, [Snapshot(1)]));
+
+        Assert.Equal(Their, Told<Signal.PeerCompared>(effects).Single().Peer);
+    }
+
+    [Fact]
     public void A_topic_that_only_the_peer_counts_as_shared_is_named()
     {
         Begin(Snapshot(1), Snapshot(2) with { IsShared = false });

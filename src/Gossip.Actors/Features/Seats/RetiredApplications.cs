@@ -70,7 +70,7 @@ internal sealed partial class RetiredApplications(
                 + string.Join(", ", known.Order(StringComparer.Ordinal)));
         }
 
-        if (seats.Find(seat => !view.IsVacant(seat)) is { } running)
+        if (seats.Find(seat => seat.Id == view.Own.Id || !view.IsVacant(seat)) is { } running)
         {
             throw Refused(application, $"it is running in seat {running.Id}. Stop it first");
         }

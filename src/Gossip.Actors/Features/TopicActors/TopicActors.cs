@@ -73,7 +73,7 @@ internal sealed class TopicActors(TopicActorParts parts, ProgressRecords? record
 
     /// <summary>Whether a topic has an actor, or had one in the last run.</summary>
     public bool AreIn(TopicName topic) =>
-        _attached.Keys.Any(actor => actor.Item1 == topic) || Stored.AreIn(topic);
+        _attached.Any(actor => actor.Key.Item1 == topic) || Stored.AreIn(topic);
 
     bool ITopicConsumer.Replays(TopicName topic) => AreIn(topic);
 

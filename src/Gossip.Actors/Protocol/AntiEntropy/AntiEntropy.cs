@@ -243,7 +243,7 @@ internal sealed class AntiEntropy(GossipOptions options, Random random) : IState
             link, id, theirSummary, new(options.AntiEntropy, peer?.Method), random)
         {
             Resume = peer?.Resume ?? ImmutableDictionary<TopicId, LogId?>.Empty,
-            Peer = peer?.Did,
+            Peer = _peers.GetValueOrDefault(link)?.Did,
             OpenedAt = now,
             Key = roundKey is { } key ? new(key) : null,
         };

@@ -131,9 +131,14 @@ internal sealed class TopicReplica : IStateMachine
     /// <summary>The facts of the last <see cref="Signal.FactsChanged"/>.</summary>
     public TopicFacts Facts => _topic.Facts;
 
-    /// <summary>Tells which costly facts the step for a signal can use.</summary>
+    /// <summary>
+    /// Tells which costly facts the step for a signal can use. Many steps can give up slots, so
+    /// only those on the path of every entry do without <see cref="TopicFacts.AcceptsGaps"/>.
+    /// </summary>
     public CostlyFacts FindNeededFacts(Signal signal, ClockReading now) => new(
-        Gaps: _topic.Next.Missed > 0 || _sync.MayGiveUpSlots(now)
+        Gaps: signal is not (Signal.Publish or Signal.Stored
+                or Signal.Received { Message: GossipMessage.Announcement })
+            || _topic.Next.Missed > 0 || _sync.MayGiveUpSlots(now)
             || _sync.Pulls.History.MaySkipAfter(signal),
         Use: _sync.Pulls.History.AsksReaderAfter(signal, now),
         Claims: _guard.MayJudgeAfter(signal, isRotating: _rotation.IsDue));

@@ -63,9 +63,8 @@ internal sealed class HistorySkipping(TopicState topic, GossipOptions options)
 
     /// <summary>Whether the step for a signal can ask for starts, or give up the slots before one.
     /// </summary>
-    public bool MaySkipAfter(Signal signal) => HasStarts(signal) || (topic.Facts.IsFirstCopy
-        && (signal is Signal.Subscribed
-            || (_unasked.Count + _answers.Count > 0 && signal is not Signal.Publish)));
+    public bool MaySkipAfter(Signal signal) => signal is not Signal.Publish && Needed is null
+        && (_answers.Count > 0 || (topic.Facts.IsFirstCopy && _unasked.Count > 0));
 
     /// <summary>Whether the step for a signal must know if the topic's reader is unused.</summary>
     public bool AsksReaderAfter(Signal signal, ClockReading now) =>
