@@ -102,6 +102,7 @@ public sealed class HiddenForkTests
     public void An_author_that_has_restarted_finds_the_fork_in_its_own_store()
     {
         var author = WriteBranch(fork: 3, last: 6, at: 3000);
+        author.Draw = () => 8;
         author.Restart();
 
         GiveUpGapBelow(_older[11], author);
@@ -138,7 +139,8 @@ public sealed class HiddenForkTests
         var first = WriteBranch(fork: 1, last: 1, at: 900_000).Written[0];
         var header = first.Header with { Seq = 2, Prev = first.Id, Time = 1000 };
         var second = Entry.Sign(header, first.PayloadList, new SimulatedKeys(0));
-        var author = new ReplicaRig();
+        var author = new ReplicaRig { Draw = () => 8 };
+        author.Restart();
         author.Announce(first, second);
         author.Tell(new Signal.Purge(Topic, new(99), [second.Dot]));
 

@@ -107,6 +107,26 @@ public sealed class LogStateTests
             (state.Holdings.Floor, state.Holdings.Head, state.HeadId));
     }
 
+    [Fact]
+    public void An_entry_that_does_not_continue_the_head_is_never_added()
+    {
+        var state = Held(1, 2);
+        var forked = _log[3].Header with { Prev = _log[1].Id };
+
+        Assert.Throws<InvariantException>(() => state.Add(forked, _log[3].Id));
+        Assert.Equal(2, state.Holdings.Last);
+    }
+
+    [Fact]
+    public void A_damaged_row_breaks_no_assertion()
+    {
+        var state = new LogState(Held(1, 2).Record with { Delivered = 9 }, []);
+
+        Add(state, 3);
+
+        Assert.Equal(3, state.Holdings.Head);
+    }
+
     private LogState Held(long first, long last)
     {
         var state = new LogState(_log.Id);

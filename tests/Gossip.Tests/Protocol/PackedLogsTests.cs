@@ -51,7 +51,7 @@ public sealed class PackedLogsTests
     /// </summary>
     [Fact]
     public void Packing_knows_every_field_of_a_log() => Assert.Equal(
-        16, typeof(LogState).GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Length);
+        17, typeof(LogState).GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Length);
 
     [Fact]
     public void Every_kind_of_log_is_loaded_with_its_state_and_its_digest()

@@ -34,6 +34,9 @@ internal sealed class PeerDelivery
             _limits.Remove(claim.Log);
         }
 
+        Invariant.Holds(
+            UpTo(claim.Log, claim.Holdings.Head) <= limit,
+            $"a peer counts for slots of {claim.Log} that it cannot deliver");
         return limit > before;
     }
 }

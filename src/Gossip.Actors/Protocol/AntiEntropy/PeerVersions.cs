@@ -323,6 +323,9 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     private void RecordOwn(LogDigest claim, bool showsFloor)
     {
         var (log, floor, head) = (claim.Log, claim.Holdings.Floor, claim.Holdings.Head);
+        Invariant.Holds(
+            head < topic.Rows[log].End && !own.IsOwn(did),
+            $"{log}#{head} is acknowledged past its end, or by this node's own key");
         var isNews = _heldOfOurs.GetValueOrDefault(log) != head;
         if (topic.Name.IsInMemory)
         {

@@ -41,6 +41,9 @@ internal sealed class ProvenSlots
             : floor > before.Floor ? 1
             : Math.Min(before.First, floor);
         var firstHeld = isContinued ? Math.Min(before.FirstHeld, floor) : floor;
+        Invariant.Holds(
+            first <= firstHeld && (firstHeld == floor || floor <= before.Head + 1),
+            $"a peer counts for slots of {log} that it has never shown");
         _logs[log] = new(first, firstHeld, floor, head, first > 1 ? before.DoubtedSince : null);
         return first != before.First || firstHeld != before.FirstHeld || head != before.Head;
     }

@@ -131,6 +131,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     public void Advance(LogDigest digest, TimeSpan now = default)
     {
+        Invariant.Holds(digest.Key is null, $"a peer's digest of {digest.Log} was taken as ours");
         if (Rows.TryGetValue(digest.Log, out var old))
         {
             Invariant.Holds(

@@ -408,6 +408,8 @@ internal sealed class VersionVectors(LocalNode self, GossipOptions options) : IS
         var peer = topic.Peers[link];
         foreach (var (log, head) in peer.TakeHeld())
         {
+            Invariant.Holds(
+                head == 0 || peer.CountsAsCopy, $"{peer.Did} acknowledges {log} but is no copy");
             topic.OwnCopies.Record(log, peer.FirstReleasedOf(log), head, topic.FloorOf(log));
             outbox.Add(new Effect.ReportPeerHolds(topic.Id, log, link, peer.Did, head)
             {

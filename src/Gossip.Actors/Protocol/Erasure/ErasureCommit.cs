@@ -65,6 +65,9 @@ internal sealed class ErasureCommit(
                 .Concat(signedAgain[slot.Dot]);
             var recorded = _recorded.Count;
             var erasure = Decide(slot, entry, tombstones, rules);
+            Invariant.Holds(
+                erasure is null || (erasure.Entry == held && topic.Policy.Allows(erasure)),
+                $"{slot.Dot} was erased without permission, or in place of another entry");
             if (erasure is not null && entry is not null)
             {
                 pending.Entries[at] = erasure.ApplyTo(entry);
@@ -73,6 +76,9 @@ internal sealed class ErasureCommit(
                 && slot is { Recorded: { } undone, HasPayloads: false } && undone.Entry == slot.Held
                 && pending.Recovered.TryGetValue(undone.Entry, out var whole))
             {
+                Invariant.Holds(
+                    entry is not null || !topic.Policy.Allows(undone),
+                    $"{slot.Dot} was restored although its erasure counts");
                 _restored.Add((topic.Erasures.Apply(whole), undone));
             }
         }

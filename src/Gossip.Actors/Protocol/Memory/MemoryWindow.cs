@@ -104,6 +104,8 @@ internal sealed class MemoryWindow(TopicState topic, Delivery delivery)
             RaiseFloor(log, floor);
         }
 
+        Invariant.Holds(
+            _entries.Count == 0 ? Bytes == 0 : Bytes > 0, "a memory topic miscounted its bytes");
         if (_entries.Count == 0)
         {
             _entries.TrimExcess();

@@ -9,6 +9,8 @@ internal sealed class CausalPast
 {
     private const long StoredVersion = 1;
 
+    private readonly TopicState _topic;
+
     /// <summary>The logs at the start, the newest first. Most of them never advance.</summary>
     private readonly LogId[] _stored;
     private readonly LinkedList<(LogId Log, long Version)> _newestFirst = [];
@@ -16,7 +18,7 @@ internal sealed class CausalPast
 
     public CausalPast(TopicState topic)
     {
-        Implied = new(topic);
+        (_topic, Implied) = (topic, new(topic));
 
         // The order of the last deliveries is not stored, but implied logs are the older ones.
         var delivered = topic.Logs.ReadOnlyValues.Where(log => log.Delivered > 0)
@@ -47,6 +49,9 @@ internal sealed class CausalPast
 
         if (delivered < before)
         {
+            Invariant.Holds(
+                state.ClosedAt is not null || _topic.Next.Revised.Contains(log),
+                $"the clock of {log} moved back without a closure");
             Implied.Withdraw(log);
         }
 

@@ -106,7 +106,11 @@ internal sealed class Delivery(TopicState topic, long position)
     }
 
     /// <summary>Takes the last position from a shared store, which numbers the entries.</summary>
-    public void MoveTo(long last) => (Position, SkippedTo) = (last, last);
+    public void MoveTo(long last)
+    {
+        Invariant.Holds(topic.Next.Placements.Count == 0, "entries were placed during a commit");
+        (Position, SkippedTo) = (last, last);
+    }
 
     /// <summary>
     /// Takes a log that other nodes have changed in a shared store. What they have stored but not
@@ -186,6 +190,7 @@ internal sealed class Delivery(TopicState topic, long position)
             DeliverDue();
         }
 
+        Invariant.Holds(_due.Count == 0, "a log that no longer waits was left undelivered");
         Past.Implied.SaveIfDue();
     }
 
@@ -208,6 +213,9 @@ internal sealed class Delivery(TopicState topic, long position)
         {
             if (!TryDeliver(state, header, header.Seq == released))
             {
+                Invariant.Holds(
+                    _orphans.Count > 0 || _blocked.AwaitedBy(state.Log) is not null,
+                    $"{state.Log}#{header.Seq} waits, and nothing will try it again");
                 Headers.Keep(state.Log, header);
                 break;
             }
@@ -297,6 +305,10 @@ internal sealed class Delivery(TopicState topic, long position)
 
     private void Place(DeliveryPosition place)
     {
+        Invariant.Holds(
+            place.Position > SkippedTo
+                && (topic.Next.Placements is not [.., var last] || place.Position > last.Position),
+            $"{place.Dot} got the position {place.Position}, which is used or skipped");
         topic.Next.Placements.Add(place);
         topic.Next.Touched.Add(place.Dot.Log);
     }

@@ -105,6 +105,8 @@ internal sealed class DeliveryStatus
         // Last: a reader that this wakes finds the closures that belong to its entries.
         if (_told != _delivery.Position)
         {
+            Invariant.Holds(
+                _topic.IsShared || !(_told > _delivery.Position), "the last position moved back");
             _told = _delivery.Position;
             outbox.Add(new Effect.Delivered(_topic.Id, _delivery.Position));
         }

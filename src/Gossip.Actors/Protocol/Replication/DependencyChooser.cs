@@ -36,10 +36,17 @@ internal sealed class DependencyChooser(TopicState topic, LogId own)
         return
         [
             .. preferred.Union(Recent(advanced, beginsSegment)).Take(Room).Order()
-                .Select(log => topic.Logs[log])
-                .Select(log =>
-                    new CausalDependency(log.Log, log.Delivered, log.DeliveredId.Hash.Prefix)),
+                .Select(DependencyOn),
         ];
+    }
+
+    private CausalDependency DependencyOn(LogId log)
+    {
+        var state = topic.Logs[log];
+        Invariant.Holds(
+            log != own && state.DeliveredId != EntryId.None,
+            $"a clock names {log}, which is its own log or has no delivered entry");
+        return new(log, state.Delivered, state.DeliveredId.Hash.Prefix);
     }
 
     private LogId[] Recent(IEnumerable<LogId> advanced, bool beginsSegment)

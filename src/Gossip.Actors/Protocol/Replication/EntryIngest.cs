@@ -221,6 +221,7 @@ internal sealed class EntryIngest(
             own.Renounce(outbox);
         }
 
+        Invariant.Holds(!own.IsOurs(header.Log), $"{entry.Dot} came from a peer into our open log");
         own.Recover(entry);
         Hold(entry, outbox);
         return true;

@@ -27,7 +27,11 @@ internal sealed class HeaderLookups
     }
 
     /// <summary>Called when the store has answered: makes room for other lookups.</summary>
-    public void Conclude(LookupReason lookupReason) => _openBytes -= BytesOf(lookupReason);
+    public void Conclude(LookupReason lookupReason)
+    {
+        _openBytes -= BytesOf(lookupReason);
+        Invariant.Holds(_openBytes >= 0, "a lookup of headers was answered twice");
+    }
 
     /// <summary>Makes the lookups added since the last call wait for this batch.</summary>
     public void WaitFor(long batch)

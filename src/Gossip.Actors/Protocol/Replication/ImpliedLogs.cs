@@ -36,6 +36,7 @@ internal sealed class ImpliedLogs(TopicState topic)
     /// <summary>Records the entry of a log that has just been delivered.</summary>
     public void Record(LogState log, DeliveryHeader header)
     {
+        Invariant.Holds(log.Delivered == header.Seq, $"{log.Log} implies logs before its delivery");
         foreach (var named in header.Clock)
         {
             if (_tips.Contains(named.Log) && topic.Logs[named.Log] is var tip

@@ -41,6 +41,10 @@ internal sealed class LocalLogs(
     /// </summary>
     public ImmutableArray<LastSlot> Marked { get; private set; } = [];
 
+    /// <summary>Whether the store has the <see cref="EarlyPushMark"/> of the present logs.
+    /// </summary>
+    public bool IsMarkStored => _stored == EarlyPushMark.Of(_incarnation);
+
     /// <summary>The number that the store should remember.</summary>
     private ulong ToStore => _pushesEarly ? EarlyPushMark.Of(_incarnation) : _incarnation;
 

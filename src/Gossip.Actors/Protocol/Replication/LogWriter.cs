@@ -97,6 +97,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     public (Entry Entry, ImmutableArray<Signal.Publish> Publishes) Write(
         CausalPast? past, ClockReading now, Outbox outbox)
     {
+        Invariant.Holds(IsReady, $"{Log} was continued before its head was read");
         var publishes = TakePublishes();
         var list = EntryFormat.EncodePayloads(
             publishes is [var only] ? only.Payloads : publishes.SelectMany(p => p.Payloads));
@@ -108,6 +109,10 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         var state = topic.Logs.GetValueOrDefault(Log!) ?? new(Log!);
         var seq = state.Holdings.Last + 1;
         Invariant.Holds(state.Holdings.Islands.IsEmpty, $"our own log {Log} has a gap");
+        Invariant.Holds(
+            seq == 1 || state.HeadId != EntryId.None, $"{Log}#{seq} has no previous entry to name");
+        Invariant.Holds(
+            seq == 1 || TimeAt(now) >= Time || publishes[0].IsEnd, $"the time in {Log} went back");
         Time = TimeAt(now);
         var header = new Header
         {
@@ -127,6 +132,11 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             Erases = publishes[0].Erases,
             KeyMarks = PublishKeyMarks.Encode(publishes),
         };
+        Invariant.Holds(
+            publishes.Length == 1 || (!isPolicy && !header.Erases
+                && header.PayloadCount <= ProtocolLimits.PayloadsPerEntryMax
+                && list.Length <= ProtocolLimits.PayloadListBytesMax),
+            $"{header.Dot} combines publishes into an entry that peers would refuse");
         var entry = Entry.Sign(header, list, author.Signer);
         First ??= entry.SignedHeader;
         EndsWithMessages = entry.PayloadCount > 0;

@@ -203,6 +203,7 @@ internal sealed class PendingCommit
     /// <summary>Builds the commit: all that must be durable before it is announced.</summary>
     public TopicCommit ToCommit(TopicState topic, long number, ClockReading now)
     {
+        CheckEntries(topic);
         Logs = Describe(topic, Touched);
         var commit = new TopicCommit
         {
@@ -279,12 +280,32 @@ internal sealed class PendingCommit
                 });
                 first += count;
             }
+
+            Invariant.Holds(
+                first == entry.Header.PayloadCount, $"{entry.Dot} and its receipts differ");
         }
     }
 
     private IEnumerable<PublishKeyRecord> Keys() => Published()
         .Where(p => p.Publish.Key is not null)
         .Select(p => new PublishKeyRecord(p.Publish.Key!.Value, p.Place));
+
+    /// <summary>An entry and the holdings that show it are stored in one transaction.</summary>
+    private void CheckEntries(TopicState topic)
+    {
+        LogState? state = null;
+        foreach (var entry in Entries)
+        {
+            var (log, seq) = entry.Dot;
+            if (state?.Log != log)
+            {
+                state = topic.Logs[log];
+                Invariant.Holds(Touched.Contains(log), $"{entry.Dot} is stored without its log");
+            }
+
+            Invariant.Holds(state!.Holds(seq), $"{entry.Dot} is stored but not held");
+        }
+    }
 
     /// <summary>Records the digests of logs, and returns their states.</summary>
     private ImmutableArray<LogRecord> Describe(TopicState topic, SortedSet<LogId> logs)

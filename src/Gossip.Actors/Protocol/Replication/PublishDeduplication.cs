@@ -40,6 +40,8 @@ internal sealed class PublishDeduplication(Hash secret)
     /// <summary>True when the publish is new and to be written; else it is answered.</summary>
     public bool IsNew(Signal.PublishKeyLookedUp recalled, Outbox outbox)
     {
+        Invariant.Holds(
+            _followers.ContainsKey(recalled.Asked.Key!.Value), "no publish waits for this key");
         if (recalled.Published is { } storedPublish)
         {
             Acknowledge(recalled.Asked, storedPublish, outbox);
@@ -76,6 +78,15 @@ internal sealed class PublishDeduplication(Hash secret)
                 + $"{stored.Entry}. Nothing was published. Repeat the same messages and headers, "
                 + "or use a new key.");
 
-    private List<Signal.Publish> TakeFollowers(Signal.Publish publish) =>
-        publish.Key is { } key && _followers.Remove(key, out var followers) ? followers : [];
+    private List<Signal.Publish> TakeFollowers(Signal.Publish publish)
+    {
+        if (publish.Key is not { } key)
+        {
+            return [];
+        }
+
+        _followers.Remove(key, out var followers);
+        return followers ?? throw new InvariantException(
+            "a publish with a key was answered twice, or written without a lookup");
+    }
 }

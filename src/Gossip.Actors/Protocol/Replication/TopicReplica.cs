@@ -204,6 +204,7 @@ internal sealed class TopicReplica : IStateMachine
             return;
         }
 
+        Invariant.Holds(_committing is null, "a commit began while another one was running");
         if (_own.Policy.HasWork)
         {
             _guard.PrepareWrite(outbox);
@@ -241,6 +242,9 @@ internal sealed class TopicReplica : IStateMachine
         _delivery.Headers.FinishCommit();
         var next = _topic.TakeNext();
         next.ErasureCommit = _topic.Erasures.Prepare(next, _author);
+        Invariant.Holds(
+            !next.IsEmpty || next is { Publishes: [], Closed: [], Floors: [], LastMissed: null },
+            "a change would be reported without being stored");
         if (next is { IsEmpty: true, ErasureCommit: null })
         {
             Conclude(next, now, outbox);
@@ -261,6 +265,10 @@ internal sealed class TopicReplica : IStateMachine
         Persist(next.ToCommit(_topic, ++_commits, now), outbox);
         if (next.IsPushed)
         {
+            Invariant.Holds(
+                next is { Entries: [var only], Publishes: [var own], ChangesRights: false }
+                    && only.Id == own.Entry.Id && _own.IsMarkStored,
+                "an early push needs the stored mark, and a commit of one own entry");
             _pacing.Push(next.Written, mayWait: true, now.Elapsed, outbox);
         }
     }
@@ -268,6 +276,7 @@ internal sealed class TopicReplica : IStateMachine
     /// <summary>Writes the commit that waited for its erasures, unless nothing changes.</summary>
     private void Commit(Signal.ErasuresLookedUp found, ClockReading now, Outbox outbox)
     {
+        Invariant.Holds(_prepared is not null, "erasures were looked up for no commit");
         var (next, erasures) = (_committing!, _committing!.ErasureCommit!);
         var commit = erasures.Complete(_prepared!, found, _rules, _forks, outbox);
         _prepared = null;
@@ -317,6 +326,7 @@ internal sealed class TopicReplica : IStateMachine
     /// <summary>Called when a commit is durable: only now is anybody told, in this order.</summary>
     private void Conclude(PendingCommit stored, ClockReading now, Outbox outbox)
     {
+        Invariant.Holds(_committing is null, "a commit was reported while it was running");
         if (stored.Forgotten.Count > 0)
         {
             _status.Forget(stored.Forgotten);
@@ -483,6 +493,7 @@ internal sealed class TopicReplica : IStateMachine
                 break;
             case Signal.Stored(_, var number) { News: var news }:
                 Invariant.Holds(number == _commits && _committing is not null, "stored twice");
+                Invariant.Holds(_prepared is null, "a commit was stored before its erasures");
                 var stored = _committing!;
                 _committing = null;
                 if (news is null)
@@ -649,9 +660,14 @@ internal sealed class TopicReplica : IStateMachine
 
     private void Add(Entry own, ImmutableArray<Signal.Publish> publishes, Outbox outbox)
     {
+        Invariant.Holds(!_guard.IsUndecided, $"{own.Dot} continues a log without a decision");
         _ingest.Hold(own, outbox);
         _delivery.DeliverOwn(own.Dot);
         var position = _topic.Next.Placements.FindLast(p => p.Dot == own.Dot).Position;
+        Invariant.Holds(
+            position > 0 || own.Header.IsPolicy || own.Header.IsEnd
+                || _topic.Logs[own.Dot.Log].NextToDeliver < own.Dot.Seq,
+            $"{own.Dot} depends on an entry that this node has not delivered");
         _topic.Next.Publishes.Add((own, publishes, position));
     }
 

@@ -113,6 +113,9 @@ internal sealed class TopicState
     /// <summary>Removes all that is known of an empty log in a memory topic.</summary>
     public void Forget(LogId log)
     {
+        Invariant.Holds(
+            Name.IsInMemory && Logs[log].HoldsNothing && !Durable.ContainsKey(log),
+            $"{log} was forgotten although it is durable or has entries");
         Logs.Remove(log);
         Next.Forgotten.Add(log);
     }

@@ -111,6 +111,11 @@ internal sealed class LogRetention
     public Portion SelectNext()
     {
         var portion = _portions.Dequeue();
+
+        // The segments of an application's own store are input, and have no such limit.
+        Invariant.Holds(
+            _floorMost == 0 || (portion.Floor > Floor && portion.Floor <= _floorMost),
+            $"{Log} was selected up to {portion.Floor}, out of order or beyond {_floorMost}");
         Floor = portion.Floor;
         Bytes -= portion.Bytes;
         _entries -= portion.Entries;

@@ -14,14 +14,9 @@ internal static class LogTruncation
     {
         foreach (var (log, wanted) in floors)
         {
-            if (topic.Logs.TryGetValue(log, out var state)
-                && !topic.IsPolicyLog(log)
-                && FloorFor(wanted, state, topic) is var floor
-                && floor > state.FloorMax)
+            if (topic.Logs.TryGetValue(log, out var state) && !topic.IsPolicyLog(log))
             {
-                var lost = state.Lost.Slots;
-                Change(topic, state, state.Trim(floor), state.Lost.Slots - lost);
-                topic.Next.Floors.Add(new(log, floor));
+                RaiseFloor(topic, state, FloorFor(wanted, state, topic), wanted);
             }
         }
     }
@@ -49,11 +44,7 @@ internal static class LogTruncation
             var floor = topic.Name.IsPublic && wanted == state.IdleFloor
                 ? wanted
                 : Math.Min(wanted, state.FloorMost);
-            if (floor > state.FloorMax)
-            {
-                Change(topic, state, state.Trim(floor), 0);
-                topic.Next.Floors.Add(new(log, floor));
-            }
+            RaiseFloor(topic, state, floor, wanted);
         }
 
         // Another purge may have raised these floors in a commit that is not durable yet.
@@ -63,6 +54,7 @@ internal static class LogTruncation
     /// <summary>Deletes all that a log of a memory topic has below a slot.</summary>
     public static void Expire(TopicState topic, LogState log, long floor)
     {
+        Invariant.Holds(topic.Name.IsInMemory, $"{log.Log} is durable, and cannot expire");
         if (floor > log.FloorMax || Math.Min(floor, log.End) > log.Floor)
         {
             Change(topic, log, log.Expire(floor), 0);
@@ -105,6 +97,7 @@ internal static class LogTruncation
     {
         while (!state.Holdings.Islands.IsEmpty && state.FirstGap?.Last < slot)
         {
+            Invariant.Holds(!topic.IsPolicyLog(state.Log), $"{state.Log} skips part of a policy");
             topic.Next.AddMissed(CountUndelivered(state, IntervalSet.Of(state.FirstGap.Value)));
             state.LoseGap();
             Change(topic, state, 0, 0);
@@ -136,6 +129,23 @@ internal static class LogTruncation
         }
 
         return [.. logs];
+    }
+
+    private static void RaiseFloor(TopicState topic, LogState state, long floor, long wanted)
+    {
+        if (floor <= state.FloorMax)
+        {
+            return;
+        }
+
+        var log = state.Log;
+        Invariant.Holds(floor <= wanted, $"{log} would lose more than the slots below {wanted}");
+        Invariant.Holds(!topic.IsPolicyLog(log), $"{log} would lose part of a policy");
+        Invariant.Holds(
+            topic.Name.IsPublic || floor <= state.Holdings.Head,
+            $"{log} would lose the entry at which a revocation cuts it");
+        Change(topic, state, state.Trim(floor), 0);
+        topic.Next.Floors.Add(new(log, floor));
     }
 
     /// <summary>

@@ -167,6 +167,8 @@ internal sealed class Retention(GossipOptions options) : IStateMachine
 
     private void FinishSweep(ClockReading now, Outbox outbox)
     {
+        Invariant.Holds(
+            _surveying.Count + _reading.Count == 0, "a sweep ended before the store had answered");
         Tell(LimitKind.StoredBytesPerTopic, _overQuota.OfTopics, outbox);
         Tell(LimitKind.StoredBytes, _overQuota.OfNode, outbox);
         _overQuota = default;

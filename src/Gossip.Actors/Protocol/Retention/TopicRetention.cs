@@ -274,6 +274,7 @@ internal sealed class TopicRetention(
             return null;
         }
 
+        Invariant.Holds(IsNextReleased(log), $"{log.Log} was selected although it is held");
         var undeletable = log.UndeletableBytes;
         var costMin = log.Floor == 0 ? DeletionSteps.CostMin : 0;
         var portion = log.SelectNext();
@@ -331,9 +332,30 @@ internal sealed class TopicRetention(
             _segmentAges.Forget(floor);
         }
 
+        Invariant.Holds(
+            floors.IsEmpty == (_steps.Count == 0), "a deletion's steps and floors differ");
         _logs.Clear();
         (HasMore, _deletesSingleEntries) = (false, false);
         return new(topic.Id, floors) { Steps = _steps.Drain() };
+    }
+
+    /// <summary>Whether the holds leave the next portion to any cause of this sweep.</summary>
+    private bool IsNextReleased(LogRetention log)
+    {
+        var causes = (retention.BytesMax > 0 ? DeletionCause.Quota : DeletionCause.None)
+            | (_compaction is null ? DeletionCause.None : DeletionCause.Compaction)
+            | (_expiredBelow.IsEmpty ? DeletionCause.None : DeletionCause.Expiry);
+        foreach (var limit in Limits)
+        {
+            causes |= limit.Cause;
+        }
+
+        foreach (var hold in _holds)
+        {
+            causes &= hold.CoversNextOf(log, causes) ? ~hold.Against : DeletionCause.All;
+        }
+
+        return causes != DeletionCause.None;
     }
 
     private static bool IsNextOlder(LogRetention log, TimeSpan keep) =>

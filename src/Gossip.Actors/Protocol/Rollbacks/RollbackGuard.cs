@@ -35,6 +35,9 @@ internal sealed class RollbackGuard(
 
     public RollbackRisk? Risk { get; set; }
 
+    /// <summary>Whether the stored logs may still be continued or given up.</summary>
+    public bool IsUndecided => _continuation is { IsOpen: true };
+
     public HiddenForks HiddenForks =>
         field ??= new(topic, author, own.Content, rules, forks, _peers);
 
@@ -57,7 +60,7 @@ internal sealed class RollbackGuard(
     public bool MayJudgeAfter(Signal signal, bool isRotating) =>
         signal is Signal.Received { Message: GossipMessage.LogClaim }
         || (signal is Signal.Subscribed peer && _confirmations?.OwesAnswer(peer.Link) == true)
-        || (_continuation is { IsOpen: true } && (isRotating || !own.IsIdle
+        || (IsUndecided && (isRotating || !own.IsIdle
             || signal is Signal.Called or Signal.PublishKeyLookedUp or Signal.KeepPassed));
 
     /// <summary>Handles the signals that concern it, and ignores the others.</summary>
@@ -214,7 +217,9 @@ internal sealed class RollbackGuard(
         if (Risk?.FindGapEnd is { } findEnd)
         {
             var time = DateTimeOffset.FromUnixTimeMilliseconds(now.UnixMilliseconds);
-            delivery.SkippedTo = findEnd(Math.Max(delivery.Position, delivery.SkippedTo), time);
+            var used = Math.Max(delivery.Position, delivery.SkippedTo);
+            delivery.SkippedTo = findEnd(used, time);
+            Invariant.Holds(delivery.SkippedTo > used, "a gap ends at a position that was used");
             topic.Next.PositionGap = new(delivery.Position + 1, delivery.SkippedTo);
         }
     }

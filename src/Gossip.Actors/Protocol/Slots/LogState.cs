@@ -14,6 +14,10 @@ internal sealed class LogState
 
     private UnrecoverableSlots? _lost;
 
+    /// <summary>Whether the stored row broke a rule already, so that no change is to blame.
+    /// </summary>
+    private bool _wasDamaged;
+
     public LogState(LogId log) => (Log, Holdings) = (log, Holdings.None);
 
     public LogState(PackedLog packed)
@@ -195,6 +199,7 @@ internal sealed class LogState
         Holdings = new(ServedFrom, record.Head, aboveGaps);
         ExpectedHead = ExpectedHead?.Header.Seq > Holdings.Head ? ExpectedHead : null;
         Absorb();
+        _wasDamaged = BrokenRule is not null;
     }
 
     /// <summary>The id in a slot, where it is known without reading the store.</summary>
@@ -224,31 +229,38 @@ internal sealed class LogState
         Invariant.Holds(!Holds(seq), $"{header.Dot} was added twice");
         Invariant.Holds(seq >= Floor, $"{header.Dot} was added below the floor");
         Invariant.Holds(seq < End, $"{header.Dot} was added past its closure");
+        Invariant.Holds(header.Log == Log, $"{header.Dot} was added to {Log}");
+        Invariant.Holds(!Contradicts(header, id), $"{header.Dot} was added across a fork");
+        var head = Holdings.Head;
         if (_lost?.Find(header, id) == true)
         {
             // Where a closure lies in unrecoverable slots, the head may be one of them.
-            HeadId = seq == Holdings.Head ? id : HeadId;
-            Holdings = new(ServedFrom, Holdings.Head, Holdings.Islands);
-            return;
+            HeadId = seq == head ? id : HeadId;
+            Holdings = new(ServedFrom, head, Holdings.Islands);
         }
-
-        var head = Holdings.Head;
-        Holdings = Holdings.Add(seq);
-        if (Holdings.Head == head)
+        else if ((Holdings = Holdings.Add(seq)).Head == head)
         {
             _islands = _islands.Add(seq, new(header.Dot, id, header.Prev));
-            return;
+        }
+        else
+        {
+            HeadId = id;
+            ExpectedHead = ExpectedHead?.Header.Seq > Holdings.Head ? ExpectedHead : null;
+            Absorb();
         }
 
-        HeadId = id;
-        ExpectedHead = ExpectedHead?.Header.Seq > Holdings.Head ? ExpectedHead : null;
-        Absorb();
+        Invariant.Holds(Holds(seq), $"{header.Dot} was added but is not held");
+        Invariant.Holds(
+            Holdings.Head == head || seq == head + 1, $"{header.Dot} moved the head over a gap");
+        Invariant.Holds(seq != Holdings.Head || HeadId == id, $"{Log} has another id at its head");
+        CheckRules();
     }
 
     public void Deliver(long seq, EntryId id)
     {
         Invariant.Holds(seq == NextToDeliver, $"{Log}#{seq} was delivered after #{Delivered}");
         Invariant.Holds(seq <= Holdings.Head, $"{Log}#{seq} was delivered but is not held");
+        Invariant.Holds(seq > Delivered && Holds(seq), $"{Log}#{seq} is delivered, lost or gone");
         (Delivered, DeliveredId) = (seq, id);
     }
 
@@ -259,6 +271,7 @@ internal sealed class LogState
     public void LoseGap()
     {
         var gap = FirstGap ?? throw new InvariantException($"{Log} has no gap to lose");
+        Invariant.Holds(!Holds(gap.First) && !Holds(gap.Last), $"{Log} gives up held slots");
         _lost ??= new(Log);
         _lost.Add(
             gap,
@@ -270,6 +283,8 @@ internal sealed class LogState
         {
             (HeadId, ExpectedHead) = (head.Id, null);
         }
+
+        CheckRules();
     }
 
     /// <summary>Skips the slots after the last held one, up to this; returns how many.</summary>
@@ -297,10 +312,12 @@ internal sealed class LogState
         Invariant.Holds(
             floor > Floor && (floor <= FloorMost || floor == IdleFloor),
             $"{Log} cannot be trimmed to {floor}: {Holdings}");
-        var before = Held.Within(1, floor - 1).Slots;
+        var (before, next) = (Held.Within(1, floor - 1).Slots, NextToDeliver);
         (Floor, FloorMax) = (floor, Math.Max(floor, FloorMax));
         _lost?.Keep(floor, Dot.SeqMax);
         Holdings = new(ServedFrom, Holdings.Head, Holdings.Islands);
+        Invariant.Holds(NextToDeliver == next, $"{Log}#{next} was deleted before its delivery");
+        CheckRules();
         return before;
     }
 
@@ -326,6 +343,7 @@ internal sealed class LogState
         Holdings = new(ServedFrom, head, Holdings.Islands);
         Absorb();
         HeadId = Holdings.Head == head ? headId : HeadId;
+        CheckRules();
         return held;
     }
 
@@ -343,6 +361,9 @@ internal sealed class LogState
     public long Close(LogClosure closure, EntryId? idBefore)
     {
         Invariant.Holds(closure.Slot < End, $"the closure of {Log} was raised");
+        Invariant.Holds(
+            closure.Log == Log && closure.Slot == closure.Proof.Slot,
+            $"{Log} was closed at slot {closure.Slot} without a proof");
         Closure = LogClosure.Merge(Closure, closure);
         return Cut(idBefore);
     }
@@ -378,6 +399,8 @@ internal sealed class LogState
         {
             LoseGap();
         }
+
+        CheckRules();
     }
 
     private long Cut(EntryId? idBefore)
@@ -414,8 +437,24 @@ internal sealed class LogState
             DeliveredId = Holdings.Head == Delivered ? HeadId : EntryId.None;
         }
 
+        CheckRules();
         return delivered - Delivered;
     }
+
+    private void CheckRules() =>
+        Invariant.Holds(BrokenRule is null || _wasDamaged, $"{Log} {BrokenRule}");
+
+    /// <summary>The rules that hold between all changes of a log; null if none is broken.</summary>
+    private string? BrokenRule =>
+        Floor > FloorMax ? "has a floor that it has not recorded"
+        : Holdings.Floor != ServedFrom ? "shows slots that are deleted or lost"
+        : !Lost.IsEmpty && Lost[0].First < Floor ? "has lost slots below its floor"
+        : _islands.IsEmpty != Holdings.Islands.IsEmpty ? "shows other slots above gaps than it has"
+        : Math.Max(Holdings.Last, Delivered) >= Math.Max(1, End) ? "counts slots past its end"
+
+        // A closure below the floor lowers the head, but not to what was delivered and deleted.
+        : Delivered > Holdings.Head && Delivered >= FloorMax ? "has delivered slots that it lacks"
+        : null;
 
     /// <summary>Drops out-of-order entries that the head has reached.</summary>
     private void Absorb()

@@ -82,6 +82,7 @@ internal sealed class LogTable : IReadOnlyDictionary<LogId, LogState>
 
     public void Add(LogState state)
     {
+        Invariant.Holds(Packed.FindRow(state.Log) < 0, $"{state.Log} is packed, and began again");
         _states.Add(state.Log, state);
         Count++;
     }
