@@ -1,4 +1,4 @@
-"""Runs the checks of .ci/checks.tsv. Start it through .ci/run; CONTRIBUTING.md has the details."""
+"""Runs the checks of .ci/checks.tsv. Start it through .ci/run; docs/internals/ci.md has the details."""
 
 import argparse
 import itertools
@@ -68,7 +68,7 @@ class Run:
             self.judge(job)
 
     def discover_classes(self) -> set[tuple[str, str]]:
-        projects = [folder.name for folder in Path("tests").glob("*.Tests")]
+        projects = [folder.name for folder in Path("tests").glob("**/*.Tests")]
         before = os.times()
         with ThreadPoolExecutor(self.lanes) as pool:
             listings = list(pool.map(discover_classes, projects, itertools.repeat(OUTPUT)))

@@ -109,7 +109,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: >-
-          dotnet test tests/Gossip.EntityFrameworkCore.Providers.Tests -c Release
+          dotnet test tests/Trials/Gossip.EntityFrameworkCore.Providers.Tests -c Release
           --filter FullyQualifiedName~OtherProviderTests
 
   # The other tests need Linux: its signals, its file identities, network namespaces or a shell.

@@ -1,5 +1,5 @@
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
 using Microsoft.EntityFrameworkCore.Infrastructure;

@@ -1,5 +1,5 @@
 using System.Data.Common;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.FusionCache;
 

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Upkeep;

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Administration;
 using Gossip.Mqtt.Connections;

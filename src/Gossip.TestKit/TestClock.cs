@@ -1,5 +1,5 @@
-using Gossip.Actors.Packages;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Platform.Threading;
 
 namespace Gossip.TestKit;
 

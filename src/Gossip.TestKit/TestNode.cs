@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Gossip.Actors;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Features.Delayed.Recurring;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;

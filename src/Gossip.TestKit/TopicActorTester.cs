@@ -1,8 +1,8 @@
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Messaging.Publishing;
 using Gossip.TestKit.Tester;
 
 namespace Gossip.TestKit;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

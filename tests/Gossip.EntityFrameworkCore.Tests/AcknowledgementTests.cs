@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.EntityFrameworkCore.Trials;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Samples.Caching;
 using Gossip.Tests;
 using Microsoft.Extensions.Caching.Distributed;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Tests;
 using Microsoft.Extensions.Time.Testing;
 using ZiggyCreatures.Caching.Fusion;

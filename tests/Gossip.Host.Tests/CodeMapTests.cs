@@ -3,55 +3,37 @@ using Gossip.Tests;
 
 namespace Gossip.Host.Tests;
 
-/// <summary>Compares the map of the code in CONTRIBUTING.md with the folders in src/.</summary>
+/// <summary>Compares the maps of the code with its folders.</summary>
 public sealed partial class CodeMapTests
 {
-    /// <summary>The text about each project, by its path.</summary>
-    private static readonly Dictionary<string, string> Maps = ProjectMap()
-        .Matches(SourceTree.Read("CONTRIBUTING.md"))
-        .ToDictionary(map => map.Groups[1].Value, map => map.Value);
+    private const string Library = "src/Gossip.Actors";
 
-    private static readonly string[] Folders =
-    [
-        .. SourceTree.CSharp.Where(file => file.StartsWith("src/", StringComparison.Ordinal))
-            .Select(file => file[..(file.LastIndexOf('/') + 1)]).Distinct(),
-    ];
-
-    [Fact]
-    public void Every_source_folder_is_on_a_map() => Assert.All(
-        Folders, folder => Assert.True(IsMapped(folder), $"Add {folder} to CONTRIBUTING.md."));
-
-    [Fact]
-    public void Every_folder_that_has_a_row_exists() => Assert.All(
-        from map in Maps
-        from name in FolderInFirstColumn().Matches(map.Value)
-        select map.Key + name.Groups[1].Value,
-        named => Assert.Contains(Folders, f => f.StartsWith(named, StringComparison.Ordinal)));
-
-    /// <summary>A subfolder can also be named in the row or in the README of its parent.</summary>
-    private static bool IsMapped(string folder)
+    /// <param name="page">The page with the map.</param>
+    /// <param name="parent">The folder whose subfolders the map lists.</param>
+    /// <param name="prefix">What precedes each of their names in the first column.</param>
+    [Theory]
+    [InlineData("CONTRIBUTING.md", "src", "`src/")]
+    [InlineData("CONTRIBUTING.md", Library, "– `")]
+    [InlineData($"{Library}/Features/README.md", $"{Library}/Features", "`")]
+    [InlineData($"{Library}/Protocol/README.md", $"{Library}/Protocol", "`")]
+    [InlineData("docs/internals/testing.md", "tests", "`")]
+    public void A_map_has_a_row_for_each_folder_and_no_other(
+        string page, string parent, string prefix)
     {
-        var names = folder.TrimEnd('/').Split('/');
-        var project = $"src/{names[1]}/";
-        var map = Maps.GetValueOrDefault(project, "");
-        if (names.Length <= 3)
-        {
-            return Mentions(map, folder) || Mentions(map, $"{names[^1]}/");
-        }
+        var folders =
+            from file in SourceTree.Files
+            where file.StartsWith($"{parent}/", StringComparison.Ordinal)
+            let names = file[(parent.Length + 1)..].Split('/')
+            where names.Length > 1
+            select names[0];
+        var mapped =
+            from column in FirstColumn().Matches(SourceTree.Read(page))
+            from name in Regex.Matches(column.Value, $@"{prefix}([\w.]+)/`")
+            select name.Groups[1].Value;
 
-        var (parent, own) = ($"{string.Join('/', names[2..^1])}/", $"{names[^1]}/");
-        var readme = Path.Combine(SourceTree.Root, project, parent, "README.md");
-        return Mentions(map, parent + own)
-            || map.Split('\n').Any(row => Mentions(row, parent) && Mentions(row, own))
-            || (File.Exists(readme) && Mentions(File.ReadAllText(readme), own));
+        Assert.Equal(folders.Distinct().Order(), mapped.Order());
     }
 
-    private static bool Mentions(string text, string folder) =>
-        text.Contains($"`{folder}`", StringComparison.Ordinal);
-
-    [GeneratedRegex(@"(?ms)^`(src/[\w.]+/)`.*?(?=^`src/|^## )")]
-    private static partial Regex ProjectMap();
-
-    [GeneratedRegex(@"(?m)(?<=^\|[^|\n]*)`([\w/]+/)`")]
-    private static partial Regex FolderInFirstColumn();
+    [GeneratedRegex(@"(?m)^\|[^|\n]*")]
+    private static partial Regex FirstColumn();
 }

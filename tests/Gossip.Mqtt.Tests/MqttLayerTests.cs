@@ -43,7 +43,7 @@ public sealed partial class MqttLayerTests
         "System.Diagnostics.Stopwatch", "System.DateTime.get_Now", "System.DateTime.get_UtcNow",
         "System.DateTimeOffset.get_Now", "System.DateTimeOffset.get_UtcNow",
         "Microsoft.Extensions.Logging", "Gossip.Actors.GossipNode", "Gossip.Actors.ILatestValues",
-        "Gossip.Actors.Packages.Clocks", "Gossip.Actors.Packages.NodeRandom",
+        "Gossip.Actors.Api.Packages.Clocks", "Gossip.Actors.Api.Packages.NodeRandom",
     ];
 
     /// <summary>The types with which records are encoded in memory.</summary>

@@ -128,7 +128,7 @@ internal sealed class Instance : IDisposable
     /// <summary>
     /// Gives the next process another address in the Akka cluster, as a new container has. At the
     /// old one, it sometimes never hears a peer, even after a clean shutdown. Akka.Remote causes
-    /// that by itself: see tests/upstream/akka-remote-deaf-after-restart.sh.
+    /// that by itself: see tests/Tools/upstream/akka-remote-deaf-after-restart.sh.
     /// </summary>
     private void ChangeClusterAddress() => _clusterPort = FreePort();
 

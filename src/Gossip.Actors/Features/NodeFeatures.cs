@@ -1,9 +1,26 @@
-using Gossip.Actors.Delayed;
-using Gossip.Actors.Entities.Runtime;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Requests;
+using Gossip.Actors.Api;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Features.Backlogs;
+using Gossip.Actors.Features.Delayed;
+using Gossip.Actors.Features.Entities.Running;
+using Gossip.Actors.Features.Erasures;
+using Gossip.Actors.Features.Finding;
+using Gossip.Actors.Features.Fleets;
+using Gossip.Actors.Features.Groups;
+using Gossip.Actors.Features.Growth;
+using Gossip.Actors.Features.Holders;
+using Gossip.Actors.Features.Latest;
+using Gossip.Actors.Features.MemberTopics;
+using Gossip.Actors.Features.Metrics;
+using Gossip.Actors.Features.Removal;
+using Gossip.Actors.Features.Requests;
+using Gossip.Actors.Features.SharedDatabase.Seats;
+using Gossip.Actors.Features.TopicActors;
+using Gossip.Actors.Features.Tracing;
+using Gossip.Actors.Features.Trust;
+using Gossip.Actors.Features.Withdrawals;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features;
 
 /// <summary>
 /// The list of a node's features. Each is built on the core and on the features above it in this
@@ -18,9 +35,9 @@ internal sealed class NodeFeatures
         var (setup, signer, peers) = (core.Setup, core.Setup.Resources.Signer, core.Peers);
 
         var others = OtherSeats.Add(frame, setup.Seat?.Lease, conditions);
-        TopicActors = TopicActors.Add(frame, messaging, topics, conditions);
+        TopicActors = TopicActorsFeature.Add(frame, messaging, topics, conditions);
         Latest = LatestTopics.Add(frame, conditions, core.Gates, publisher, TopicActors.AreIn);
-        MemberTopics.Add(frame, topics, Latest);
+        MemberTopicsFeature.Add(frame, topics, Latest);
         Withdrawals = NodeWithdrawals.Add(frame, messaging, Latest);
         Trust = TrustService.Add(frame, publisher, topics, setup.Parts.Trust);
         Tracing = new(frame, core.Tracer, peers, TopicActors);
@@ -35,7 +52,7 @@ internal sealed class NodeFeatures
             frame, others, setup.Seat?.Transport, peers, topics, Removal, TopicActors, Latest,
             Groups.Directory);
         Viewer = DatabaseViewer.Add(frame, publisher, topics, Removal.Leaving, Groups, signer);
-        HolderParts.Add(frame, Groups, TopicActors, Fleet.Roster, others);
+        HoldersFeature.Add(frame, Groups, TopicActors, Fleet.Roster, others);
         Growth = UnlimitedGrowth.Add(frame, Latest);
 
         // These are built on the public API.
@@ -50,7 +67,7 @@ internal sealed class NodeFeatures
         Metrics = new(node, frame, core.Status.Node, Requests.Counters);
     }
 
-    public TopicActors TopicActors { get; }
+    public TopicActorsFeature TopicActors { get; }
 
     public LatestTopics Latest { get; }
 
@@ -58,18 +75,18 @@ internal sealed class NodeFeatures
 
     public TrustService Trust { get; }
 
-    public TracingParts Tracing { get; }
+    public TracingFeature Tracing { get; }
 
     /// <summary>Null unless the node only shows a shared database.</summary>
     public DatabaseViewer? Viewer { get; }
 
-    public GroupFeature Groups { get; }
+    public GroupsFeature Groups { get; }
 
     public BacklogCounter Backlogs { get; }
 
-    public FleetParts Fleet { get; }
+    public FleetsFeature Fleet { get; }
 
-    public RemovalParts Removal { get; }
+    public RemovalFeature Removal { get; }
 
     /// <summary>Null unless the node runs in a seat of a shared database.</summary>
     public SeatUpkeep? Seats { get; }
@@ -82,7 +99,7 @@ internal sealed class NodeFeatures
 
     public MessageFinder Finder { get; }
 
-    public Erasing Erasing { get; }
+    public ErasuresFeature Erasing { get; }
 
     public RequestService Requests { get; }
 

@@ -1,6 +1,5 @@
 using System.Reflection;
 using Akka.Hosting;
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,10 +1,9 @@
 using System.Text.Json;
 using Akka.Hosting;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Entities.Runtime;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Features.Delayed.Recurring;
+using Gossip.Actors.Features.Entities.Running;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
@@ -321,7 +320,7 @@ public sealed class GossipBuilder
             return;
         }
 
-        using var measurement = node.Lifecycle.Watch.Begin(Runtime.StartStage.Intake);
+        using var measurement = node.Lifecycle.Watch.Begin(StartStage.Intake);
         Middleware.ThrowIfHandlerIsUnknown();
         OutboxBacklogs.RequireStore(node, services);
         foreach (var attach in _actors)

@@ -1,6 +1,4 @@
 using Akka.Hosting;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

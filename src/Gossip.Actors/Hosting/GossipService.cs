@@ -1,8 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

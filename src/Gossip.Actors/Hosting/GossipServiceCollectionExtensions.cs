@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Hosting;
+using Gossip.Actors.Api;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Platform;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Entities;
+using Gossip.Actors.Features.Entities.Running;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;

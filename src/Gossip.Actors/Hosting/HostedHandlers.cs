@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

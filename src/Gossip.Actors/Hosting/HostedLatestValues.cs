@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.Actors.Hosting;
 

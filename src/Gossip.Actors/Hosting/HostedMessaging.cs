@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Adapters;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Adapters;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Adapters;
+using Gossip.Actors.Api.Adapters.Outbox;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.Actors.Hosting;
 

@@ -1,6 +1,5 @@
 using Akka.Configuration;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

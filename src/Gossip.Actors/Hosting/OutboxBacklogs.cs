@@ -1,5 +1,4 @@
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;

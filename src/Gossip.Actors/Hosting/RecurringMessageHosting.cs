@@ -1,5 +1,5 @@
 using Akka.Hosting;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed.Recurring;
 
 namespace Gossip.Actors.Hosting;
 

@@ -1,4 +1,3 @@
-using Gossip.Actors.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Akka.Hosting;
+using Gossip.Actors.Features.TopicActors;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Platform;
 

@@ -1,5 +1,3 @@
-using Gossip.Actors.SetReconciliation;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>

@@ -30,7 +30,7 @@ internal abstract record Effect
     {
     }
 
-    /// <summary>See <see cref="GroupEffect"/>.</summary>
+    /// <summary>Of consumer groups, whose feature declares these effects.</summary>
     internal abstract record OfGroups : Effect;
 
     /// <summary>Sends a signal to the state machines that <see cref="Routing"/> names.</summary>
@@ -54,8 +54,8 @@ internal abstract record Effect
         /// <summary>An encoded message.</summary>
         public static Transmit Of(Link link, GossipMessage message, OutboundFrame frame) =>
             new(
-                link, frame, Wire.MessageCodec.ClassOf(message),
-                Wire.MessageCodec.NameOf(message));
+                link, frame, MessageCodec.ClassOf(message),
+                MessageCodec.NameOf(message));
     }
 
     /// <summary>Closes a link after its queued control messages are sent.</summary>

@@ -329,7 +329,7 @@ internal abstract record GossipMessage
         TopicId Topic, long Request, EntryTrace Trace) : GossipMessage;
 
     /// <summary>
-    /// A <see cref="GroupStatus"/> as its author encoded and signed it, and the time for which
+    /// The status of a group as its author encoded and signed it, and the time for which
     /// relays have held it.
     /// </summary>
     internal sealed record GroupReport(

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
 

@@ -1,5 +1,3 @@
-using Gossip.Actors.Protocol;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>Reads when single entries arrived, for the rare ones whose own time is wrong.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

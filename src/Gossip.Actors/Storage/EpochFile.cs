@@ -1,5 +1,3 @@
-using Gossip.Actors.Platform;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>

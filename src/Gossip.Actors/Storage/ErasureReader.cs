@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Storage;
 

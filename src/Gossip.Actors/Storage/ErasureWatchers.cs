@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Storage;
 

@@ -1,5 +1,3 @@
-using Gossip.Actors.Platform;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>Creates a private file that several processes may try to create at once.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

@@ -1,5 +1,3 @@
-using Gossip.Actors.Protocol;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using System.Text;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

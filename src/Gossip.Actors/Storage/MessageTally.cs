@@ -1,5 +1,3 @@
-using Gossip.Actors.Protocol;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>The messages that were counted in consecutive entries.</summary>

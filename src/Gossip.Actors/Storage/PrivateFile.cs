@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using Gossip.Actors.Diagnostics;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Actors.Storage;

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

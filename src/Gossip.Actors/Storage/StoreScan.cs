@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Protocol;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 

@@ -1,5 +1,5 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Features.SharedDatabase.Rules;
+using Gossip.Actors.Features.SharedDatabase.Seats;
 
 namespace Gossip.AspNetCore.Contracts;
 

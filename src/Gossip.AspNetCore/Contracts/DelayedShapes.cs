@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed.Recurring;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace Gossip.AspNetCore.Contracts;

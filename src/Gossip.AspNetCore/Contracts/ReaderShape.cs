@@ -1,4 +1,4 @@
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Node.Frame.Reports;
 
 namespace Gossip.AspNetCore.Contracts;
 

@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Unicode;
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Safety;
 using Gossip.Actors.Storage;
 
 namespace Gossip.AspNetCore.Contracts;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Gossip.Actors.Diagnosis;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Tracing.Diagnosis;
+using Gossip.Actors.Protocol.Tracing;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace Gossip.AspNetCore.Contracts;

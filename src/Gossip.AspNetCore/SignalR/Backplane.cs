@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.AspNetCore.SignalR.Clients;
 using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Messages;

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.AspNetCore.SignalR.Instances;
 using Gossip.AspNetCore.SignalR.Reports;
 

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.AspNetCore;
 using Gossip.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Api.Packages;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.EntityFrameworkCore;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.EntityFrameworkCore;
 

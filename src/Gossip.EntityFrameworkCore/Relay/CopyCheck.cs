@@ -1,6 +1,6 @@
 using System.Data.Common;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Data.Common;
 using System.Text.Json;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Gossip.Actors;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Packages;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
 

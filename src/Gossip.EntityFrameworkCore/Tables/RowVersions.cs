@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.EntityFrameworkCore;
 

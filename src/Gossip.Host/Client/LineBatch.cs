@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 
 namespace Gossip.Host.Client;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Api.Options.Keys;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Transport;
+using Gossip.Actors.Network.Transport;
 
 namespace Gossip.Host.Client;
 

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Safety;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;

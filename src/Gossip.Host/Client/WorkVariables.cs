@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
 

@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Text.Json.Nodes;
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Options.Keys;
+using Gossip.Actors.Node.Lifecycle;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Host.Output;
 using Gossip.Mqtt.Transport;

@@ -1,6 +1,10 @@
 using Gossip.Actors;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Options;
+using Gossip.Actors.Features.SharedDatabase;
+using Gossip.Actors.Node.Frame.Calls;
+using Gossip.Actors.Node.Lifecycle;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Host.Output;
 

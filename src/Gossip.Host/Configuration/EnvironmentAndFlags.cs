@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Host.Configuration;

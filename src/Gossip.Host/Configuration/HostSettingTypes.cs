@@ -1,7 +1,7 @@
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.AspNetCore.Api;
 using Gossip.Mqtt;
-using static Gossip.Actors.Configuration.SettingTypes;
+using static Gossip.Actors.Api.Options.Keys.SettingTypes;
 
 namespace Gossip.Host.Configuration;
 

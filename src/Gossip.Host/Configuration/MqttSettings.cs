@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Transport;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Api.Options.Keys;
+using Gossip.Actors.Features.Delayed.Recurring;
 
 namespace Gossip.Host.Configuration;
 

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Mqtt.Hosting;
-using static Gossip.Actors.Configuration.OptionKeys;
-using static Gossip.Actors.Configuration.SettingTypes;
+using static Gossip.Actors.Api.Options.Keys.OptionKeys;
+using static Gossip.Actors.Api.Options.Keys.SettingTypes;
 using static Gossip.Host.Configuration.HostSettingTypes;
 
 namespace Gossip.Host.Configuration;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed.Recurring;
 using TimeZoneConverter;
 
 namespace Gossip.Host.Configuration;

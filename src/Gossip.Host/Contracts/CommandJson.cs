@@ -15,8 +15,8 @@ namespace Gossip.Host.Contracts;
 [JsonSerializable(typeof(TokensShape))]
 [JsonSerializable(typeof(StoreFileShape))]
 [JsonSerializable(typeof(StoreStatsShape))]
-[JsonSerializable(typeof(Actors.StoreCheck))]
-[JsonSerializable(typeof(Actors.StoreRepair))]
+[JsonSerializable(typeof(Gossip.Actors.Api.Maintenance.StoreCheck))]
+[JsonSerializable(typeof(Gossip.Actors.Api.Maintenance.StoreRepair))]
 [JsonSerializable(typeof(EntityDiffShape))]
 [JsonSerializable(typeof(RetainedCopyShape))]
 internal sealed partial class CommandJson : JsonSerializerContext

@@ -1,4 +1,4 @@
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 

@@ -1,8 +1,13 @@
 using Gossip.Actors;
+using Gossip.Actors.Features.SharedDatabase.Postgres;
+using Gossip.Actors.Features.SharedDatabase.Registry;
+using Gossip.Actors.Features.SharedDatabase.Rules;
+using Gossip.Actors.Features.SharedDatabase.Seats;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
+using Gossip.Actors.Protocol.Peers;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Postgres.Connections;
 using Gossip.AspNetCore.Contracts;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -32,7 +37,7 @@ internal sealed class ListedSeats : ISeatAdmission
         var (seats, logger) = (new ListedSeats(), NullLogger.Instance);
         var instance = (long)RandomSource.NextNumber();
         var user = new SeatUser(options.Network, seats.Application, instance);
-        var database = new SharedDatabase(
+        var database = new SeatedDatabase(
             new(new PostgresConnector(options.SharedDatabase!), logger), instance);
         await using var registry = new PostgresSeatRegistry(database, user, time, logger);
         try

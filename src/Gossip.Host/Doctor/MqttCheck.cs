@@ -1,6 +1,7 @@
 using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Options;
+using Gossip.Actors.Api.Packages.Files;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Actors;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Network.Transport;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 

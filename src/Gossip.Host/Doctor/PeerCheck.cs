@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Network.Transport;
+using Gossip.Actors.Storage.Keys;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Peers;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Doctor;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Storage;
 using Gossip.Host.Contracts;
 using Gossip.Host.Server;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Import;

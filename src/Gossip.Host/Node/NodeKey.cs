@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage.Keys;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;
 

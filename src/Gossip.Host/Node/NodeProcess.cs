@@ -1,9 +1,10 @@
 using System.Net;
 using Akka.Cluster;
 using Gossip.Actors;
+using Gossip.Actors.Features.TopicActors;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Node.Frame.Stages;
+using Gossip.Actors.Platform.Threading;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;

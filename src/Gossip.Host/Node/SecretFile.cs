@@ -1,6 +1,6 @@
 using Gossip.Actors;
-using Gossip.Actors.Remoting;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Network.Remoting;
+using Gossip.Actors.Node.Lifecycle;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Node;

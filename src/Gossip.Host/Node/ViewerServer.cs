@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Gossip.Actors;
+using Gossip.Actors.Api.Maintenance;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Output;

@@ -1,6 +1,6 @@
 using System.Net;
 using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;

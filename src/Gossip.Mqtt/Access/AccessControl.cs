@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Access;

@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 
 namespace Gossip.Mqtt.Access;
 

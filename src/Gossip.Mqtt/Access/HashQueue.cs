@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Access;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 
 namespace Gossip.Mqtt.Access;
 

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Transport;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using JobBody = System.Func<System.Threading.CancellationToken, System.Threading.Tasks.Task>;
 
 namespace Gossip.Mqtt.Context;

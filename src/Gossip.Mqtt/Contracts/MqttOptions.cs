@@ -1,5 +1,6 @@
 using System.Net.Security;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Transport;
 

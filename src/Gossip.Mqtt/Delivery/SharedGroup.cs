@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.Mqtt.Delivery;
 

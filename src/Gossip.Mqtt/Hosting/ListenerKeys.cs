@@ -1,8 +1,8 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Requests;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
-using static Gossip.Actors.Packages.PackageSetting;
+using static Gossip.Actors.Api.Packages.PackageSetting;
 
 namespace Gossip.Mqtt.Hosting;
 

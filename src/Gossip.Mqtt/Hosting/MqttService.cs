@@ -1,6 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Packages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;

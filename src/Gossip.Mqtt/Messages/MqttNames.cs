@@ -1,5 +1,6 @@
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Mqtt.Messages;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Context;
 
 namespace Gossip.Mqtt.Peers;

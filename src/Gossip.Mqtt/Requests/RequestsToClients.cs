@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;

@@ -1,5 +1,5 @@
 using System.Net.Security;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using static System.Net.Security.TlsCipherSuite;
 
 namespace Gossip.Mqtt.Transport;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Peers;
 

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Context;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;

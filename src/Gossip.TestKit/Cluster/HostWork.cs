@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
-using Gossip.Actors;
+using Gossip.Actors.Api;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Storage;
 
 namespace Gossip.TestKit.Cluster;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Snapshot;
 using Gossip.Actors;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Features.TopicActors;
 
 namespace Gossip.TestKit.Cluster;
 

@@ -2,8 +2,12 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Features.TopicActors;
+using Gossip.Actors.Features.TopicActors.Failures;
+using Gossip.Actors.Messaging.Reading;
+using Gossip.Actors.Messaging.Reading.Selection;
+using Gossip.Actors.Node.Frame.Facts;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.TestKit.Contracts;
 

@@ -1,8 +1,14 @@
 using Akka.Actor;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Api.Options;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Features.TopicActors;
+using Gossip.Actors.Messaging.Publishing;
+using Gossip.Actors.Node.Frame.Calls;
+using Gossip.Actors.Node.Frame.Reports;
+using Gossip.Actors.Node.Lifecycle;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 
 namespace Gossip.TestKit.Tester;
 
@@ -32,7 +38,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
     private readonly ActorSystem _system;
     private readonly NodeContext _node;
     private readonly NodeOutputs _outputs;
-    private TopicActors? _running;
+    private TopicActorsFeature? _running;
 
     public StandaloneActor(TopicActorTesterOptions options)
     {
@@ -62,7 +68,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
     /// <summary>The position of the last entry of the actor's topic.</summary>
     public long End => _outputs.Watermarks.Of(Progress.Topic);
 
-    private TopicActors Running =>
+    private TopicActorsFeature Running =>
         _running ?? throw new ObjectDisposedException(nameof(TopicActorTester));
 
     public async Task StartAsync(
@@ -72,7 +78,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
         {
             OnFailure = _options.ActorOptions.OnFailure.WithoutDefaultRetries(),
         };
-        var actors = new TopicActors(new(
+        var actors = new TopicActorsFeature(new(
             _node, new(Topics.Store), _outputs.Watermarks, _outputs.Facts, _outputs.ReaderWatch,
             _outputs.ReplayHolds, _outputs.Events, Topics, messages, new(_node, Topics.Store),
             new(NodeOptions, _system, new())));

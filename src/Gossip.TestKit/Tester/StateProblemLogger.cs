@@ -21,8 +21,8 @@ internal sealed class StateProblemLogger(ILogger inner) : ILogger
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter)
     {
-        if (eventId.Name is nameof(Actors.Diagnostics.Log.ActorReplays)
-            or nameof(Actors.Diagnostics.Log.SnapshotFailed))
+        if (eventId.Name is nameof(Gossip.Actors.Platform.Telemetry.Log.ActorReplays)
+            or nameof(Gossip.Actors.Platform.Telemetry.Log.SnapshotFailed))
         {
             StateProblem ??= formatter(state, exception);
         }

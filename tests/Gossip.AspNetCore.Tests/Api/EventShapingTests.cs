@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Storage;
 
 namespace Gossip.AspNetCore.Tests.Api;

@@ -1,5 +1,5 @@
 using System.Text;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;

@@ -1,6 +1,7 @@
 using System.Net.ServerSentEvents;
 using System.Text;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Messaging.Reading;
+using Gossip.Actors.Messaging.Reading.Selection;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;

@@ -1,6 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Messaging.Publishing;
 using Gossip.Mqtt;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;

@@ -1,6 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Tests.Embedded;
 using Gossip.Tests;

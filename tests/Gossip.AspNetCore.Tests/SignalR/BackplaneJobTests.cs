@@ -1,6 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Packages;
 using Gossip.AspNetCore.SignalR;
 using Gossip.AspNetCore.SignalR.Messages;
 using Gossip.Tests;

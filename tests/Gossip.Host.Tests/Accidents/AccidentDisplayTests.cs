@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.Actors.Hosting;
 using Gossip.Host.Tests.Dashboard;
 using Gossip.Host.Tests.Problems;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Host.Tests.Upgrade;
 using Gossip.Tests;
 
@@ -65,7 +66,7 @@ internal sealed class AccidentRig : IDisposable
         IEnumerable<string>? variables = null)
     {
         var dials = bootstrap is null ? "" : $"\"{bootstrap}\"";
-        Actors.Remoting.MemberSecret.CreateIfMissing(PathOf("member.secret"));
+        MemberSecret.CreateIfMissing(PathOf("member.secret"));
         var secret = $"member-secret-file = \"{PathOf("member.secret")}\"";
         return StartAsync(
             PathOf(name), $"{secret}, bootstrap = [{dials}], {settings}", listen, variables);

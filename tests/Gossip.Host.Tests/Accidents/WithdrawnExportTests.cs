@@ -1,6 +1,7 @@
 using System.Text;
-using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Safety;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;

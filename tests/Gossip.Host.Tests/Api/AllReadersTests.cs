@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 

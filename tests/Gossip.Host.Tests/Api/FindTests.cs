@@ -1,6 +1,6 @@
 using System.Net;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;

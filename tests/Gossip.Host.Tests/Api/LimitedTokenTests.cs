@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
@@ -69,7 +70,7 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
         foreach (var topic in new[] { "news", Hidden, "unjoined", $"news,{Hidden}", "*" })
         {
             using var line = new StringContent(
-                $$"""{"headers":{"{{Actors.LatestHeaders.Key}}":"k"},"data":"1"}""");
+                $$"""{"headers":{"{{LatestHeaders.Key}}":"k"},"data":"1"}""");
             using var written = await client.PostAsync($"/topics/{topic}/latest/values", line);
             using var read = await client.GetAsync($"/topics/{topic}/withdrawn");
 

@@ -5,7 +5,7 @@ using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Storage;
 using Gossip.Host.Tests.Mqtt;
 using Gossip.Host.Tests.Upgrade;

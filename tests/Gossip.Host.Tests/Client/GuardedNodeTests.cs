@@ -1,5 +1,5 @@
-using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Keys;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;

@@ -1,4 +1,4 @@
-using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Commands;

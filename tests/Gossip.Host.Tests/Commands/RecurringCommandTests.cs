@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Gossip.Actors;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed.Recurring;
 using Gossip.Host.Configuration;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Dashboard;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -59,7 +60,7 @@ public sealed class StoreCommandTests
     private static void ClearTable(string file, string table)
     {
         var bytes = File.ReadAllBytes(file);
-        using (var session = Actors.Storage.SqliteSession.OpenReader(file))
+        using (var session = SqliteSession.OpenReader(file))
         {
             var page = session.Scalar("SELECT rootpage FROM sqlite_schema WHERE name = ?1", table);
             Array.Clear(bytes, ((int)(long)page! - 1) * 4096, 4096);

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Commands;
 using Gossip.Host.Tests.Api;

@@ -1,5 +1,6 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
@@ -67,7 +68,7 @@ public sealed class TopicRemovalCommandTests : IDisposable
     {
         await using var peers = new Cluster();
         var secret = peers.DirectoryOf("secret");
-        Actors.Remoting.MemberSecret.CreateIfMissing(secret);
+        MemberSecret.CreateIfMissing(secret);
         await using var rig = await ApiRig.StartAsync(
             new(), listen: "127.0.0.1:0",
             with: o => o with { DataDirectory = _data.FullName, MemberSecretFile = secret });

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Host.Configuration;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Tests;

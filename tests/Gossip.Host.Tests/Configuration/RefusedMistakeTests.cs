@@ -1,8 +1,8 @@
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Keys;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Keys;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Tests;

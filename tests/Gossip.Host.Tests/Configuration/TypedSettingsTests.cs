@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Configuration;
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Host.Configuration;
 using Gossip.Mqtt.Hosting;
 using Gossip.Tests;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Actors;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Mqtt;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -87,7 +88,7 @@ internal sealed class Site(string? database) : IDisposable
     private string EnsureSecret()
     {
         var path = PathOf("member.secret");
-        Actors.Remoting.MemberSecret.CreateIfMissing(path);
+        MemberSecret.CreateIfMissing(path);
         return path;
     }
 }

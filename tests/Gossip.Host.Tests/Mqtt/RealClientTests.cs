@@ -72,7 +72,7 @@ public sealed class RealClientTests
         var addresses = await StartNodeAsync(shell, "mqtt", "mqtts", "ws", "wss");
 
         var passed = await shell.RunAsync(
-            $"node '{SourceTree.Root}/tests/mqtt-js/exercise.cjs' mqtt.crt $(cat token) "
+            $"node '{SourceTree.Root}/tests/Support/mqtt-js/exercise.cjs' mqtt.crt $(cat token) "
             + string.Join(' ', addresses));
 
         Assert.Equal(

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Options;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Upgrade;
 using Gossip.Tests;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Actors;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Host.Contracts;
 using Gossip.Host.Node;
 using Gossip.Tests;
@@ -66,7 +67,7 @@ public sealed class MissingSecretTests : IDisposable
 
         using var node = await GossipProcess.StartNodeAsync(Data, "--config", Config);
 
-        Assert.NotNull(Actors.Remoting.MemberSecret.Read(Secret));
+        Assert.NotNull(MemberSecret.Read(Secret));
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;

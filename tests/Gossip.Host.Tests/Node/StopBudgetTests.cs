@@ -33,7 +33,7 @@ public sealed class StopBudgetTests
         // The stage intake had all of its time, and the later deadlines were shortened by its use.
         var plan = rig.Node.Lifecycle.Plan;
         Assert.True(nodeTime.Saw(plan.Flush));
-        Assert.False(nodeTime.Saw(plan.Handover) || nodeTime.Saw(plan.Deadline));
+        Assert.False(nodeTime.Saw(plan.Evacuation) || nodeTime.Saw(plan.Deadline));
     }
 
     /// <summary>Lets two seconds pass as soon as somebody waits for them, and no more.</summary>

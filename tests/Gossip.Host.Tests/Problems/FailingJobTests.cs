@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.Host.Tests.Dashboard;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;

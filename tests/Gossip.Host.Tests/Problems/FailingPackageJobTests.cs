@@ -1,5 +1,5 @@
+using Gossip.Actors.Api.Packages;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Packages;
 using Gossip.AspNetCore;
 using Gossip.FusionCache;
 using Gossip.Host.Tests.Dashboard;

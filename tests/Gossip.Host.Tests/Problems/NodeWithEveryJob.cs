@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Hosting;

@@ -1,6 +1,8 @@
 using Gossip.Actors;
+using Gossip.Actors.Features.Requests;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Requests;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Tests.SignalR;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -164,7 +166,7 @@ public sealed class ApplicationUpgradeTests : IDisposable
         string release, Func<HubClient, HubClient, GossipNode, Task> test)
     {
         var secret = Path.Combine(_directory.FullName, "member.secret");
-        Actors.Remoting.MemberSecret.CreateIfMissing(secret);
+        MemberSecret.CreateIfMissing(secret);
         await using var app = await PeerApplication.StartAsync(PeerApplication.Current, secret);
         var node = app.Services.GetRequiredService<GossipNode>();
         using var peer = new ReleasePeerProcess(release, secret, $"{node.Address}");

@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Network.Remoting;
+using Gossip.Actors.Storage.Keys;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Doctor;
@@ -49,7 +51,7 @@ public sealed class BootstrapCheckTests
         Assert.Contains(
             MembershipCheck.Run(wrong with { Bootstrap = [node.Address!] }),
             f => f.Level == FindingLevel.Failure);
-        Assert.True(Actors.Remoting.MemberSecret.CreateIfMissing(wrong.MemberSecretFile));
+        Assert.True(MemberSecret.CreateIfMissing(wrong.MemberSecretFile));
         await ExpectAsync(wrong, FindingLevel.Failure, "refused this node's member secret");
         Assert.All(MembershipCheck.Run(wrong), f => Assert.Equal(FindingLevel.Ok, f.Level));
 
@@ -68,7 +70,7 @@ public sealed class BootstrapCheckTests
     {
         await using var cluster = new Cluster(onDisk: false);
         var folder = Directory.CreateDirectory(cluster.DirectoryOf("own")).FullName;
-        using var key = Actors.Keys.KeyFile.LoadOrCreate(folder);
+        using var key = KeyFile.LoadOrCreate(folder);
         var node = await cluster.StartAsync("node", options =>
             options with { Times = RigDefaults.Times, Members = [key.Self], MembersOnly = true });
         var own = node.Options with { Members = [node.Did], DataDirectory = folder };

@@ -1,4 +1,4 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Upgrade;

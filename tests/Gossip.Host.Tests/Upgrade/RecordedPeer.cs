@@ -1,12 +1,12 @@
 using Google.Protobuf;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Network.Transport;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Transport;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Tests;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
-using Proto = Gossip.Actors.Wire.Proto;
+using Proto = Gossip.Actors.Protocol.Wire.Proto;
 
 namespace Gossip.Host.Tests.Upgrade;
 

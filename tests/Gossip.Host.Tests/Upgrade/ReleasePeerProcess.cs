@@ -2,7 +2,8 @@ using System.Diagnostics;
 
 namespace Gossip.Host.Tests.Upgrade;
 
-/// <summary>The program in tests/ReleasePeer, as a process on the libraries of a release.</summary>
+/// <summary>The program in tests/Releases/ReleasePeer, as a process on the libraries of a release.
+/// </summary>
 internal sealed class ReleasePeerProcess : IDisposable
 {
     private readonly Process _process;

@@ -1,4 +1,5 @@
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Upgrade;

@@ -1,6 +1,7 @@
 using System.IO.Compression;
-using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Keys;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Tests;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;

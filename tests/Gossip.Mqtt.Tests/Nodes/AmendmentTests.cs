@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
 using Gossip.Tests;

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Mqtt.Requests;
 using Gossip.Samples.Manual;
 using Gossip.Tests;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;

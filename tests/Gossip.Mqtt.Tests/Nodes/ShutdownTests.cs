@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Transport;
 using Gossip.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;

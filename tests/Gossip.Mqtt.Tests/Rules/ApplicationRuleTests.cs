@@ -1,6 +1,8 @@
 using Gossip.Actors;
+using Gossip.Actors.Messaging.Reading;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Safety;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Topics;
 using Gossip.Samples.Manual;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Transport;
 using Gossip.TestKit;

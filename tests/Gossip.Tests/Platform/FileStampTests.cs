@@ -1,4 +1,4 @@
-using Gossip.Actors.Storage;
+using Gossip.Actors.Platform.Files;
 
 namespace Gossip.Tests.Platform;
 

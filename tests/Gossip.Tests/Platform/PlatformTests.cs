@@ -4,7 +4,9 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Security.Principal;
 using Gossip.Actors.Platform;
+using Gossip.Actors.Platform.Files;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Platform;
 

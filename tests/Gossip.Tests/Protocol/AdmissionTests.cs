@@ -1,6 +1,7 @@
 using Gossip.Actors;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
+using Gossip.Actors.Protocol.Peers;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,4 +1,7 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
+using Gossip.Actors.Protocol.Replication;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 

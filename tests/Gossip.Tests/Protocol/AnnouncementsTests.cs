@@ -1,4 +1,6 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Replication;
 
 namespace Gossip.Tests.Protocol;
 

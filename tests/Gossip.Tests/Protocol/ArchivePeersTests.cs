@@ -1,6 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

@@ -1,4 +1,7 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Replication;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

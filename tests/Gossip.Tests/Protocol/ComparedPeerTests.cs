@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Gossip.Actors.Cryptography;
+using Gossip.Actors.Platform.Cryptography;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Protocol;

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using FsCheck;
 using FsCheck.Fluent;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
 using Google.Protobuf;
-using Proto = Gossip.Actors.Wire.Proto;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Wire;
+using Proto = Gossip.Actors.Protocol.Wire.Proto;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,3 +1,4 @@
+using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Protocol;

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

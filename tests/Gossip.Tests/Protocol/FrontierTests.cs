@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
 
 namespace Gossip.Tests.Protocol;
 

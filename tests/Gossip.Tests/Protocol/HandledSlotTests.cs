@@ -1,4 +1,7 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Frontiers;
+using Gossip.Actors.Protocol.Replication;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

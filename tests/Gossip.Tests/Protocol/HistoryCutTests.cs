@@ -1,4 +1,4 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
 
 namespace Gossip.Tests.Protocol;
 

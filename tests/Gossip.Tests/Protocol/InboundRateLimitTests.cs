@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Sessions;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Tests.Hostile;
 
 namespace Gossip.Tests.Protocol;

@@ -1,4 +1,7 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Actors.Storage;
 using Gossip.Simulation;
 

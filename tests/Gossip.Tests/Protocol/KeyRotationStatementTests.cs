@@ -1,4 +1,6 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

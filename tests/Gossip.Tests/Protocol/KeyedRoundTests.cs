@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 
@@ -112,7 +114,7 @@ public sealed class KeyedRoundTests
     {
         const int Logs = 1000;
         var (link, topic) = (new Link(1), TopicId.OfPublic(Topic));
-        var (rounds, outbox) = (new AntiEntropy(new(), new Random(1)), new Outbox());
+        var (rounds, outbox) = (new AntiEntropyMachine(new(), new Random(1)), new Outbox());
         void Say(RoundStep step, params TopicDigest[] topics) => rounds.Handle(
             new Signal.Received(
                 link,

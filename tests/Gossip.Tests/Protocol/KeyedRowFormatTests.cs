@@ -1,5 +1,6 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.SetReconciliation;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.AntiEntropy.Sets;
 using MessageSamples = Gossip.Tests.Wire.Samples;
 
 namespace Gossip.Tests.Protocol;

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

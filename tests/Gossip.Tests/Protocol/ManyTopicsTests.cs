@@ -1,5 +1,8 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Sessions;
+using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Replication.Mesh;
 
 namespace Gossip.Tests.Protocol;
 

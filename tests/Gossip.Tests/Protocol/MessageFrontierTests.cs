@@ -1,5 +1,6 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Logs.Frontiers;
+using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,5 +1,8 @@
 using System.Reflection;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Logs.Slots;
+using Gossip.Actors.Protocol.Replication;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Peers;
 
 namespace Gossip.Tests.Protocol;
 

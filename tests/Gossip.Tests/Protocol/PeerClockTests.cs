@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 

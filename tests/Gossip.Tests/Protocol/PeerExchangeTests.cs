@@ -1,5 +1,6 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

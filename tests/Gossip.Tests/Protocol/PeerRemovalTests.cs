@@ -1,6 +1,9 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Protocol.Sessions;
+using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Protocol;
 

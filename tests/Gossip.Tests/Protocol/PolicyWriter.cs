@@ -1,5 +1,7 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

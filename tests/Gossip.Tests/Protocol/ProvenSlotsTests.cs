@@ -1,4 +1,6 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 

@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
 using static Gossip.Tests.Protocol.RoundRig;
 
 namespace Gossip.Tests.Protocol;

@@ -1,6 +1,12 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Memory;
+using Gossip.Actors.Protocol.Replication;
+using Gossip.Actors.Protocol.Safety;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Actors.Storage;
 using Gossip.Simulation;
 

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Protocol;

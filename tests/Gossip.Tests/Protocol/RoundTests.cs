@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 
@@ -11,7 +13,7 @@ public sealed class RoundTests
     private static readonly LogDigest Digest = new(
         Some.Log(3), new(1, 1, IntervalSet.Empty), 7, null, 7);
 
-    private readonly AntiEntropy _rounds = new(new(), new Random(1));
+    private readonly AntiEntropyMachine _rounds = new(new(), new Random(1));
     private TimeSpan _now = TimeSpan.FromSeconds(1);
     private RoundId _round;
     private Hash _summary;

@@ -1,6 +1,10 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Fitness;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Sessions;
+using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Protocol;
 

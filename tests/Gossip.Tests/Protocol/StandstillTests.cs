@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Fitness;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

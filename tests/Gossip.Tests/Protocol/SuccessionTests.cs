@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Deletion.Erasures;
+using Gossip.Actors.Protocol.Replication;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

@@ -1,6 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,7 +1,9 @@
 using Akka.Configuration;
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
+using Gossip.Actors.Protocol.Memory;
 using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Tests.Protocol;

@@ -1,5 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Replication.Mesh;
+using Gossip.Actors.Protocol.Sessions;
 
 namespace Gossip.Tests.Protocol;
 

@@ -1,6 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 
 namespace Gossip.Tests.Protocol;
 

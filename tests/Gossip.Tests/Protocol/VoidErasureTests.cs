@@ -1,6 +1,9 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Deletion.Erasures;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Actors.Storage;
-using Gossip.Actors.Wire;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;

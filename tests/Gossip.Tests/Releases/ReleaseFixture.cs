@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Tests.Releases;
 
-/// <summary>An unpacked copy of the node that a release wrote; see tests/ReleaseWriter.</summary>
+/// <summary>An unpacked copy of the node that a release wrote; see tests/Releases/ReleaseWriter.
+/// </summary>
 /// <param name="name">The commit and the archive, such as "50a6274/sqlite".</param>
 internal sealed class ReleaseFixture(string name) : IDisposable
 {

@@ -1,5 +1,5 @@
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Node.Peers;
+using Gossip.Actors.Storage.Postgres;
 using Gossip.Tests.Storage;
 
 namespace Gossip.Tests.Releases;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Postgres;
 using Gossip.Tests.Storage;
 
 namespace Gossip.Tests.Releases;

@@ -1,7 +1,8 @@
 using System.Text;
-using Gossip.Actors;
+using Gossip.Actors.Api.Maintenance;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Releases;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Google.Protobuf;
 using Gossip.Actors;
-using Gossip.Actors.Runtime;
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+using Gossip.Actors.Features.TopicActors;
+using ActorSnapshot = Gossip.Actors.Protocol.Wire.Proto.ActorSnapshot;
 
 namespace Gossip.Tests.Releases;
 

@@ -1,4 +1,5 @@
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Storage;
 

@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Deletion;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sql;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Storage;

@@ -1,5 +1,6 @@
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sql;
 
 namespace Gossip.Tests.Storage;
 

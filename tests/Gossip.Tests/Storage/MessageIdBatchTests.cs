@@ -1,6 +1,8 @@
 using System.Reflection;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sql;
+using Gossip.Actors.Storage.Sqlite;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 

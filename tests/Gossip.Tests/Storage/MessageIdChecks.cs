@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Frontiers;
 using Gossip.Actors.Storage;
 using Gossip.TestKit.Contracts;
 

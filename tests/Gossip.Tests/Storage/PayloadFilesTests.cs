@@ -1,6 +1,8 @@
-using Gossip.Actors;
+using Gossip.Actors.Api.Maintenance;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sql;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Storage;
 

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Options;
 
 namespace Gossip.Tests.Storage;
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Gossip.Actors;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Postgres;
+using Gossip.Actors.Storage.Postgres.Connections;
 using Gossip.Tests.Nodes;
 using Npgsql;
 

@@ -1,5 +1,8 @@
 using System.Data;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Postgres;
+using Gossip.Actors.Storage.Postgres.Connections;
+using Gossip.Actors.Storage.Sql;
 using Npgsql;
 
 namespace Gossip.Tests.Storage;

@@ -1,5 +1,6 @@
-using Gossip.Actors;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Api.Options;
+using Gossip.Actors.Storage.Postgres;
+using Gossip.Actors.Storage.Postgres.Connections;
 using Npgsql;
 
 namespace Gossip.Tests.Storage;

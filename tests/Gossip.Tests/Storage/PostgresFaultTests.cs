@@ -1,6 +1,8 @@
 using Gossip.Actors;
+using Gossip.Actors.Platform.Files;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Postgres;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
 

@@ -1,5 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Postgres;
+using Gossip.Actors.Storage.Postgres.Connections;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;

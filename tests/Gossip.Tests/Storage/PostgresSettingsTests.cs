@@ -1,5 +1,5 @@
-using Gossip.Actors;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Options;
+using Gossip.Actors.Features.TopicActors;
 using Npgsql;
 
 namespace Gossip.Tests.Storage;

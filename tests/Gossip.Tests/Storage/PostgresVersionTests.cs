@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Features.SharedDatabase.Postgres;
+using Gossip.Actors.Features.SharedDatabase.Registry;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Seats;
@@ -61,7 +63,7 @@ public sealed class PostgresVersionTests : IAsyncLifetime
         await server.ConfigureAsync("max_notify_queue_pages", "64");
         await server.KillAsync();
         await server.StartAsync();
-        var database = new SharedDatabase(new(new(server.DefaultDatabase)), instance: 1);
+        var database = new SeatedDatabase(new(new(server.DefaultDatabase)), instance: 1);
         var received = new TaskCompletionSource<byte[]>(
             TaskCreationOptions.RunContinuationsAsynchronously);
         await using var blocker = new NpgsqlConnection($"{server.DefaultDatabase};Pooling=false");

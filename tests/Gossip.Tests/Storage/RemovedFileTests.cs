@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Gossip.Actors;
-using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Keys;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Storage;

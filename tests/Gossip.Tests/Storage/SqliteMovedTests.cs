@@ -1,4 +1,6 @@
+using Gossip.Actors.Platform.Files;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Storage;
 

@@ -1,4 +1,6 @@
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sql;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Storage;
 

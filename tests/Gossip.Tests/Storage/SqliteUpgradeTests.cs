@@ -1,8 +1,10 @@
 using System.IO.Compression;
 using System.Text;
+using Gossip.Actors.Api.Maintenance;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 
 namespace Gossip.Tests.Storage;
 
@@ -72,7 +74,7 @@ public sealed class SqliteUpgradeTests : SqliteTestBase
 
             await using var store = await SqliteStore.OpenAsync(Directory, Go);
             Assert.Single(await store.ReadersAsync(TopicId.OfPublic(Golden), Go));
-            Assert.Equal(new(2, 0, null), Actors.GossipStoreFile.Verify(Directory, null, Go));
+            Assert.Equal(new(2, 0, null), GossipStoreFile.Verify(Directory, null, Go));
         }
 
         Assert.Equal(Enumerable.Sequence(6, SqliteSchema.Migrations.Count, 1), versions);

@@ -1,6 +1,7 @@
 using Gossip.Actors;
+using Gossip.Actors.Node.Deletion;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Deletion;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Storage;

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using Gossip.Actors;
+using Gossip.Actors.Api.Maintenance;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Frontiers;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Sqlite;
 using Gossip.Tests.Nodes;
 using Microsoft.Data.Sqlite;
 

@@ -1,4 +1,4 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Frontiers;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Storage;

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Maintenance;
 
 namespace Gossip.Tests.Storage;
 

@@ -1,6 +1,4 @@
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Backlogs;
 
 /// <summary>The pages of a backlog that are counted, and the number of other entries.</summary>
 internal sealed record BacklogCount(IReadOnlyList<MessageTally> Pages, long UncountedEntries)

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Backlogs;
 
 /// <summary>
 /// Measures the <see cref="Backlog"/> of every kind of consumer. It works only on request, reads

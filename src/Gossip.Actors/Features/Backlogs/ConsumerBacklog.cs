@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Backlogs;
 
 /// <summary>The backlog of a named consumer, for metrics and health checks.</summary>
 internal sealed record ConsumerBacklog(string Kind, string Topic, string Name, Backlog Backlog)

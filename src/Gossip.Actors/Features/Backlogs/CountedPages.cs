@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Backlogs;
 
 /// <summary>
 /// Remembers how many messages each page of a backlog has, so that the next count reads only what

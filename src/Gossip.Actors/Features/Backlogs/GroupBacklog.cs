@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Backlogs;
 
 /// <summary>Finds the pages of each log that wait for a consumer group. Not thread-safe.</summary>
 internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, GroupId group)

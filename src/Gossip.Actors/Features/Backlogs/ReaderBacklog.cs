@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Backlogs;
 
 /// <summary>
 /// Finds the pages that wait for a consumer which reads in this node's order. Not thread-safe.

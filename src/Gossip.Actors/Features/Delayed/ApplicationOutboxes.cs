@@ -1,7 +1,6 @@
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Api.Packages;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>The outboxes of the node's application, whose rows are not published yet.</summary>
 internal sealed class ApplicationOutboxes

@@ -1,10 +1,8 @@
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Features.Latest;
+using Gossip.Actors.Features.TopicActors.Replay;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>
 /// Makes one timer of a schedule and an outbox's row with the same name. A row waits in its table,

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Features.Delayed.Recurring;
+using Gossip.Actors.Features.Latest;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>
 /// Stores and cancels the schedules of delayed messages. Each topic has them in a latest-value
@@ -25,7 +23,7 @@ internal sealed partial class DelayedMessages : IScheduleStore
 
     public DelayedMessages(
         GossipNode node, NodeFrame frame, ActionGates gates, TopicAdministration administration,
-        MessagingParts messaging)
+        MessagePipelines messaging)
     {
         _node = node;
         _parts = new(node, frame.Node, frame.Facts, gates, new(frame.Topics, frame.Facts));

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Delayed.Rules;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>A delayed message, as it is stored in a latest-value topic.</summary>
 internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)

@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>What the runners of all topics share.</summary>
 /// <param name="Node">Publishes the messages.</param>

@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>
 /// Applies a topic's right to write to its schedules, whose own topic has no policy.

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Delayed.Rules;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>Orders the schedules of a topic by when this node should try them. Thread-safe.
 /// </summary>

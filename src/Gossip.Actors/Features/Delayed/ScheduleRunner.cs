@@ -1,10 +1,8 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Delayed.Rules;
 using Microsoft.Extensions.Logging;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>Publishes the delayed messages of one topic when they are due.</summary>
 internal sealed partial class ScheduleRunner(

@@ -1,10 +1,8 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>
 /// Joins the topics of schedules, and keeps a runner going for each: for those in the store, those
@@ -25,7 +23,7 @@ internal sealed class ScheduleTopics(
     /// room for all topics of a node.
     /// </summary>
     private readonly Channel<TopicId> _offered =
-        Channel.CreateBounded<TopicId>(Wire.WireLimits.TopicsMax);
+        Channel.CreateBounded<TopicId>(WireLimits.TopicsMax);
 
     /// <summary>A queue outlives a runner that fails, because it measures the delays.</summary>
     private readonly ConcurrentDictionary<TopicId, ScheduleQueue> _queues = new();

@@ -1,7 +1,6 @@
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Api.Packages;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>A delayed message that waits as a schedule, or as a row of an outbox.</summary>
 /// <param name="Topic">The topic to which it will be published.</param>

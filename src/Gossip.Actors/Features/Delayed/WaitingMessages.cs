@@ -1,8 +1,8 @@
-using Gossip.Actors.Packages;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Features.Delayed.Recurring;
+using Gossip.Actors.Features.Latest;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed;
 
 /// <summary>The delayed messages of one topic, without the recurring ones.</summary>
 /// <param name="topic">The topic.</param>

@@ -1,5 +1,4 @@
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Entities.History;
 
 namespace Gossip.Actors.Entities;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Entities;
 
 namespace Gossip.Actors.Entities;
 
@@ -44,25 +43,4 @@ public readonly record struct EventId(UInt128 Log, long Seq, int Payload, int In
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture, $"{Log:x32}.{Seq}.{Payload}.{Index}");
-}
-
-/// <summary>Writes an event id as text.</summary>
-internal sealed class EventIdConverter : JsonConverter<EventId>
-{
-    public override EventId Read(
-        ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
-    {
-        try
-        {
-            return EventId.Parse(reader.GetString() ?? "");
-        }
-        catch (FormatException e)
-        {
-            throw new JsonException(e.Message, e);
-        }
-    }
-
-    public override void Write(
-        Utf8JsonWriter writer, EventId value, JsonSerializerOptions options) =>
-        writer.WriteStringValue(value.ToString());
 }

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Entities;
 

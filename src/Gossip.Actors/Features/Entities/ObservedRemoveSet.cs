@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Entities.Running;
 
 namespace Gossip.Actors.Entities;
 

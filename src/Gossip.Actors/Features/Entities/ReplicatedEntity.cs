@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Entities.Running;
+using Gossip.Actors.Features.TopicActors;
 
 namespace Gossip.Actors.Entities;
 

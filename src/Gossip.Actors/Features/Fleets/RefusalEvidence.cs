@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <inheritdoc cref="IRefusalEvidence"/>
 internal sealed class RefusalEvidence(

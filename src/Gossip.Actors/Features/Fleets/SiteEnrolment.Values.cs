@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <summary>Gives each site its topic in every set of latest values.</summary>
 internal sealed partial class SiteEnrolment

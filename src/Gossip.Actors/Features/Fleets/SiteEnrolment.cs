@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <summary>
 /// Adds and removes sites. Each step is skipped if the policy already has its result, so repeating

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <summary>Adds the lag and the time of the last message to the status of each site.</summary>
 internal sealed class SiteFigures(

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <summary>
 /// Checks the sites of one list in turn. A repeated name or node is refused, because it would let

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <summary>
 /// Derives the sites and their nodes from the policies of their topics. A fleet has no other

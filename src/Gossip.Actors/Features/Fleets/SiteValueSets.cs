@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Latest;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Fleets;
 
 /// <summary>
 /// Keeps the sets of latest values complete, and opts the node in to each of their topics.

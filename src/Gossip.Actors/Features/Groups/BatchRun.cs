@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Collects the outcomes of fetched messages that are handled one after the other. If one of them

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Chooses the size of one loop's next batch. Halving it after each failure finds a message at

@@ -1,7 +1,6 @@
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Coordinates consumer groups, <c>/user/gossip/groups</c>. It runs <see cref="GroupCoordinator"/>,

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Knows which entries of a dead-letter topic are dead letters, and of which messages. The others

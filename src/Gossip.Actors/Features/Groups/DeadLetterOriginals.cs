@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Finds the messages that the dead letters of a group name, and replaces those that retention has

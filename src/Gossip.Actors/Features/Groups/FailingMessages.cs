@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Finds the failing messages of a consumer group, which its state names only by their places in

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Resets and deletes consumer groups, and decides about their failing messages and dead letters.

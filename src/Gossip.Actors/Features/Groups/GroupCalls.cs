@@ -1,6 +1,6 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Passes calls to the <see cref="GroupCoordinator"/>, or to the feature that takes its place.

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Delays a change of a consumer group that depends on what this node holds, until the node has

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Writes, counts and lists the dead letters of consumer groups.</summary>
 internal sealed class GroupDeadLetters(

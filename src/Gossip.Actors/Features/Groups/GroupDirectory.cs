@@ -1,11 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>The consumer groups that this node knows, and the workers that it runs.</summary>
 internal sealed class GroupDirectory(

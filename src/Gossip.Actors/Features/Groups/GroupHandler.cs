@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// An application's function for one message or for a batch, with the state that all its loops and

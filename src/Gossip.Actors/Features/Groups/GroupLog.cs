@@ -1,7 +1,7 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>The log messages of consumer groups.</summary>
 internal static partial class GroupLog

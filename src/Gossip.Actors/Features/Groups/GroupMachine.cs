@@ -1,7 +1,6 @@
 using Akka.Actor;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Makes the <see cref="ConsumerGroupsActor"/> a child of the node's supervisor.</summary>
 internal sealed class GroupMachine(Func<SupervisedMachine, ConsumerGroupsActor> create)

@@ -1,7 +1,6 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Says why a group, or one of its workers, takes no messages although nothing fails.
 /// </summary>

@@ -1,6 +1,6 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Pauses and resumes consumer groups and single workers, and waits until the workers have

@@ -1,8 +1,7 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Describes what hinders the workers of a group, and what to do about it.</summary>
 internal static class GroupProblemText

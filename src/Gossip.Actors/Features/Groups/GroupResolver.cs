@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Turns the names that a caller gives into the id of a consumer group.</summary>
 internal sealed class GroupResolver(

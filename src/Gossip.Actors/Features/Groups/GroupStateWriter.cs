@@ -1,11 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Stores the newest state of each consumer group. Every worker reports ten times a second, so the

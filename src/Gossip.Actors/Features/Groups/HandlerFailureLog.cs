@@ -1,7 +1,7 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Logs the failures of one group's handler. An outage can cause thousands, so only the first few,

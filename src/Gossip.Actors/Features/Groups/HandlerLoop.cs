@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Fetches messages, and calls a handler for each of them or for batches of them.
@@ -15,7 +14,7 @@ internal sealed partial class HandlerLoop<T>(
     /// <summary>A batch ends after this time, so its bucket can move and others get a turn.
     /// </summary>
     private readonly TimeSpan _batchTime = TimeSpan.FromMilliseconds(10);
-    private readonly ReadPolicy _policy = ReadPolicy.Of(worker.Options);
+    private readonly ReadPolicy _policy = ReadPolicy.OfGroup(worker.Options.SkipUnknownTypes);
     private readonly RunningHandlers.Slot _slot = new();
 
     /// <summary>It fails only with the actor, whose successor delivers the messages again.

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>The worker of one topic or of a pattern, as an application uses it.</summary>
 internal interface IFetchingWorker

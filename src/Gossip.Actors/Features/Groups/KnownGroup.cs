@@ -1,6 +1,6 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// What the node keeps of a consumer group outside of its state machine, and so through a restart

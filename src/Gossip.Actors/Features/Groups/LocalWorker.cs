@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// This node's worker in one consumer group, as the rest of the node uses it: fetch, settle, leave.

@@ -1,7 +1,7 @@
 using System.Text;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Names the type and the partition key of a message, after its id in a sentence.
 /// </summary>

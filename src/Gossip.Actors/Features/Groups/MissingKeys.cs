@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// Finds the publishers that leave out a partition key which one worker's application would set.

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>
 /// The messages whose handlers are running on this node, including those of workers that have left.

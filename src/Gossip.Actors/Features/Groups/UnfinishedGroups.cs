@@ -1,12 +1,10 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Names the groups whose work no member can continue when this node has stopped.
 /// </summary>
 internal sealed class UnfinishedGroups(
     NodeContext node, CarriedTopics topics, GroupDirectory directory, GroupTopicReader reader,
-    GroupDeadLetters deadLetters) : IHandoverPart
+    GroupDeadLetters deadLetters) : IEvacuationPart
 {
     public void ReportUnfinished(Predicate<TopicId> hasStayingMember)
     {
@@ -27,7 +25,7 @@ internal sealed class UnfinishedGroups(
         if (unfinished.Count > 0)
         {
             unfinished.Sort(StringComparer.Ordinal);
-            node.Logger.GroupsUnfinished(ShutdownHandover.Join(unfinished, "groups"));
+            node.Logger.GroupsUnfinished(Evacuation.Join(unfinished, "groups"));
         }
     }
 }

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Groups;
 
 /// <summary>Starts this node's workers of consumer groups.</summary>
 internal sealed class WorkerStarter(
@@ -111,7 +110,7 @@ internal sealed class WorkerStarter(
         // The caller's mistakes must be reported now, even if no topic matches yet.
         GroupResolver.CheckName(group);
         _ = options.ToSettings(context.Self.Did);
-        TopicPattern.CheckStart(options.Start);
+        PatternStart.Check(options.Start);
         directory.ThrowIfClosed();
         stop.ThrowIfCancellationRequested();
 

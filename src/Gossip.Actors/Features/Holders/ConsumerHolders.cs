@@ -1,16 +1,19 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Groups;
+using Gossip.Actors.Features.Groups.Rules;
+using Gossip.Actors.Features.SharedDatabase.Retention;
+using Gossip.Actors.Features.SharedDatabase.Rules;
+using Gossip.Actors.Features.SharedDatabase.Seats;
+using Gossip.Actors.Features.TopicActors;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Holders;
 
 /// <summary>Finds what the groups, named subscriptions and topic actors have not finished.
 /// </summary>
 internal sealed class ConsumerHolders(
-    NodeFrame frame, GroupFeature groups, TopicActors actors, OtherSeats? others)
+    NodeFrame frame, GroupsFeature groups, TopicActorsFeature actors, OtherSeats? others)
     : IHolderSource
 {
     private readonly NodeFacts _facts = frame.Facts;
-    private readonly StoreAccess _storage = frame.Storage;
     private readonly SubscriptionReaders _leases = frame.Outputs.Readers;
     private readonly ReaderWatch _readers = frame.Outputs.ReaderWatch;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Fleets;
+using Gossip.Actors.Features.SharedDatabase.Retention;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Holders;
 
 /// <summary>
 /// Finds what a site, an archive or any peer at all has not received. A connected peer claims what

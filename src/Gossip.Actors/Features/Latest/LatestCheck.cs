@@ -1,8 +1,4 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Keeps the first enabling of latest values from deleting a topic of ordinary messages. A new node

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>Writes the snapshots of one topic, and lets retention delete what they cover.</summary>
 internal sealed class LatestCompactor(

@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Keeps a <see cref="LatestReader"/> up to date. A caller that finds it behind reads the new
@@ -89,7 +86,7 @@ internal sealed class LatestFollower(
                 .ConfigureAwait(false);
             _applied = delivery;
         }
-        catch (Exception e) when (e is Storage.StoreException or OperationCanceledException)
+        catch (Exception e) when (e is StoreException or OperationCanceledException)
         {
             ThrowIfClosed();
             throw CallErrors.Of(e);

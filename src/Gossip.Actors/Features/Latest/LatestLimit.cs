@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Refuses this node's writes to a topic when its live data, or the memory of all latest values, is
@@ -70,7 +69,7 @@ internal sealed class LatestLimit(
             if (!isDeletion || current is null)
             {
                 hasNewKey |= !isDeletion && current is not { IsDeletion: false };
-                data += Math.Max(0, SnapshotCodec.SizeOf(key, content) - (current?.Bytes ?? 0));
+                data += Math.Max(0, KeyedWrite.SizeOf(key, content) - (current?.Bytes ?? 0));
                 memory +=
                     Math.Max(0, KeyedWrite.MemoryOf(key, content) - (current?.MemoryBytes ?? 0));
             }

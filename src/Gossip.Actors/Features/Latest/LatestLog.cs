@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>The log messages about latest-value topics.</summary>
 internal static partial class LatestLog

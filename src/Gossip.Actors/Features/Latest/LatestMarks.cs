@@ -1,8 +1,7 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>The <see cref="TopicMarks"/> of a latest-value topic, besides its hold.</summary>
 internal sealed class LatestMarks(IEntryStore store, TopicId topic)

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>Counts the memory of all latest-value topics of a node. Thread-safe.</summary>
 internal sealed class LatestMemory(GossipOptions options)

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>The services of a node that its latest-value topics use.</summary>
 internal sealed record LatestParts(

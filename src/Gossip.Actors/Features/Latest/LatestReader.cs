@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Feeds the stored entries of a topic to its <see cref="LatestState"/>. Only one read may run at a

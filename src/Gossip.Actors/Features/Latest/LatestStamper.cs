@@ -1,7 +1,7 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>Checks this node's writes, and gives them their key and version. Thread-safe.</summary>
 internal sealed class LatestStamper(LatestParts parts, TopicRef topic, LatestReader reader)

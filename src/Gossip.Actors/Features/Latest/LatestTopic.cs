@@ -1,6 +1,6 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>Runs one latest-value topic on this node, and reports its condition.</summary>
 internal sealed class LatestTopic : IAsyncDisposable

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>The latest-value topics to which this node has opted in. Thread-safe.</summary>
 internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasActors)

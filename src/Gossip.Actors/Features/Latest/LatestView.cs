@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>Reads and watches the keys of one topic, without decoding values. Thread-safe.
 /// </summary>

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Latest.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Notes for each watcher of a table which keys have changed. It keeps no values, so the memory for

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Keeps values that do not fit into memory in temporary files. The store has them too, so nothing

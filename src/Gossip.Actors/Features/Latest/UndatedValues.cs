@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Latest;
 
 /// <summary>
 /// Corrects the expiry of the values that this node wrote before its clock was first set, as on a

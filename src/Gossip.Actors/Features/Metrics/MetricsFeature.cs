@@ -1,6 +1,6 @@
-using Gossip.Actors.Requests;
+using Gossip.Actors.Features.Requests;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Metrics;
 
 /// <summary>
 /// Publishes the node's metrics. A collector can read the instruments at once, so they exist only

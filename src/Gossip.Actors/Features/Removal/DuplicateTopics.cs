@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Latest;
+using Gossip.Actors.Features.Withdrawals;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Removal;
 
 /// <summary>
 /// Merges a topic that a restored owner has founded twice. The first one, which peers still hold,

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.TopicActors;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Removal;
 
 /// <summary>
 /// The topic actors that a request has started, and that the next request would start again. Unlike
 /// an application's actors, they do not keep a node from leaving their topic.
 /// </summary>
-internal sealed class OnDemandActors(TopicActors actors)
+internal sealed class OnDemandActors(TopicActorsFeature actors)
 {
     private readonly ConcurrentDictionary<(TopicName Topic, string Name), Action> _stopped = new();
 

@@ -1,16 +1,15 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Groups;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Removal;
 
 /// <summary>Decides whether a topic may be left or purged, and says why not.</summary>
 internal sealed class RemovalChecks(
     NodeContext node, StoreAccess storage, NodeFacts facts, DeliveryWatermarks watermarks,
-    GroupFeature groups, OnDemandActors actors, PeerCopies copies,
-    IReadOnlyList<ITopicConsumer> consumers)
+    GroupsFeature groups, OnDemandActors actors, PeerCopies copies,
+    IReadOnlyList<ITopicConsumer> consumers, IReadOnlyList<ISharedPurges> sharers)
 {
-    /// <summary>Null unless the store is shared. It is set while the node is built.</summary>
-    public SharedPurges? Shared { get; set; }
+    /// <summary>Null unless the store is shared.</summary>
+    public ISharedPurges? Shared => sharers is [var one] ? one : null;
 
     /// <summary>Throws unless a topic may be left together with its dead-letter topics.</summary>
     /// <exception cref="GossipException">removal-refused, topic-in-use, force-required.</exception>

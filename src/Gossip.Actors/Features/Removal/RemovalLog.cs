@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Removal;
 
 /// <summary>The log messages about leaving and purging topics.</summary>
 internal static partial class RemovalLog

@@ -1,8 +1,10 @@
 using Akka.Actor;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.Groups;
+using Gossip.Actors.Features.Groups.Rules;
+using Gossip.Actors.Features.Latest;
+using Gossip.Actors.Features.TopicActors;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Removal;
 
 /// <summary>
 /// Leaves topics. The topic's actor stops first, so that the last check sees every entry that was
@@ -12,7 +14,7 @@ internal sealed class TopicLeaving(
     NodeContext node, StoreAccess storage, PendingCalls pendingCalls,
     DuplicateIdentityWrites foreignWrites, RetentionHolds holds, DeliveryWatermarks watermarks,
     CarriedTopics topics, SignalRouter router, SupervisedMachines machines,
-    TopicAdministration administration, GroupFeature groups, StoredActorNames actorNames,
+    TopicAdministration administration, GroupsFeature groups, StoredActorNames actorNames,
     OnDemandActors onDemand, RemovalChecks checks, LatestTopics latest)
 {
     /// <summary>Leaves a topic with its dead letters and its delayed messages.</summary>

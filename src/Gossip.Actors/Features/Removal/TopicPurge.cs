@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.TopicActors;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Removal;
 
 /// <summary>
 /// Deletes the entries that a topic has delivered so far, by raising the floors of its logs as
@@ -10,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class TopicPurge(
     NodeContext node, StoreAccess storage, NodeFacts facts, RunningPurges purges,
-    Publisher publisher, TopicActors actors, RemovalChecks checks)
+    Publisher publisher, TopicActorsFeature actors, RemovalChecks checks)
 {
     /// <summary>Leaves out the entries of the policy, which are not messages and stay.</summary>
     public static StoreStatistics WithoutPolicy(StoreStatistics all, IEnumerable<Entry> policy) =>

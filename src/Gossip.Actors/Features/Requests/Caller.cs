@@ -1,10 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Threading;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// Sends this node's requests in one topic. Each goes to one responder, and to another only when

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>The header in which an offer says how many requests its responder runs at once.
 /// </summary>

@@ -1,8 +1,6 @@
 using System.Runtime.InteropServices;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>A message that a <see cref="RequestChannel"/> has received.</summary>
 internal sealed class ChannelMessage(

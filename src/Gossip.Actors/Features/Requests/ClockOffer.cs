@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// Lets a caller state a deadline on a responder's own clocks, so that the two nodes need not agree

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>The names are sent between nodes. A node ignores a kind that it does not know.
 /// </summary>

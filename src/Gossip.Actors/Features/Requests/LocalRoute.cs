@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>Connects the caller and the responders of one node.</summary>
 internal sealed class LocalRoute(Did self, IDirectRecipient recipient) : IDirectRoute

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Features.Fleets;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// Decides whose requests and replies count, and explains why a caller has found no responder.

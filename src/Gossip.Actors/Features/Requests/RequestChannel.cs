@@ -1,11 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// Transfers the requests and replies of a topic: directly where possible, and otherwise through a

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>Opens the channel of a topic when a caller or a responder first needs it. Thread-safe.
 /// </summary>

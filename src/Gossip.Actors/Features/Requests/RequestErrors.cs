@@ -1,7 +1,6 @@
 using System.Text;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>Writes and reads the errors that a responder's node sends instead of a reply.</summary>
 internal static class RequestErrors

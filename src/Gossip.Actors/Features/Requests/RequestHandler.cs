@@ -1,9 +1,6 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>Calls an application's handler, and turns whatever happens into an answer.</summary>
 internal abstract partial class RequestHandler

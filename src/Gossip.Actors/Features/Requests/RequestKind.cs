@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>What a responder selects requests by.</summary>
 /// <param name="Type">The name of the message type; null for text, bytes and plain JSON.</param>

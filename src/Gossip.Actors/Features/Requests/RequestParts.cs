@@ -1,8 +1,4 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>The parts of the node that callers and responders use.</summary>
 internal sealed record RequestParts(

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// The requests or probes that wait for a responder. Each topic has a share, so that one site

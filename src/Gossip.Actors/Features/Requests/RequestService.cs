@@ -1,11 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Fleets;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// Request and reply for a node: it checks the application's calls, and runs its responders. The

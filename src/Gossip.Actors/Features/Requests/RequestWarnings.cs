@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// Logs what affects many requests alike: a mistake in the code once, and an overload once a

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Platform;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>
 /// One responder of this node, for a topic or for all topics of a pattern. It answers probes, and

@@ -1,6 +1,4 @@
-using Gossip.Actors.Threading;
-
-namespace Gossip.Actors.Requests;
+namespace Gossip.Actors.Features.Requests;
 
 /// <summary>A request that holds one of a responder's places. Thread-safe.</summary>
 #pragma warning disable CA1001 // A source without a timer or a wait handle holds no resources.

@@ -1,11 +1,10 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Gossip.Actors.Storage;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Configures the storage of topic actors' snapshots and events: plugins of Akka.Persistence.Sql

@@ -7,8 +7,9 @@ using System.Runtime.Loader;
 using Akka.Actor;
 using Akka.Util;
 using Hyperion;
+using UriText = Gossip.Actors.Runtime.ActorState.UriText;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Serializes a topic actor's state with Hyperion, on the actor's own turn. Reading creates objects
@@ -140,9 +141,6 @@ internal sealed class ActorState(
         using var scope = AssemblyLoadContext.EnterContextualReflection(assembly);
         return _serializer.Deserialize<object>(new MemoryStream(bytes));
     }
-
-    /// <summary>Serialized form of a <see cref="Uri"/>, whose fields are .NET's own.</summary>
-    internal sealed record UriText(string Text);
 }
 
 /// <summary>
@@ -151,7 +149,7 @@ internal sealed class ActorState(
 /// </summary>
 internal sealed class DeclaredTypes : ITypeFilter
 {
-    private readonly HashSet<string> _names = [typeof(ActorState.UriText).FullName!];
+    private readonly HashSet<string> _names = [typeof(UriText).FullName!];
     private readonly List<Type> _ofApplication = [];
 
     public DeclaredTypes(Type root, params Type[] further)

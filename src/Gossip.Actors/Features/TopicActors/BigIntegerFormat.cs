@@ -6,7 +6,7 @@ using Hyperion;
 using Hyperion.SerializerFactories;
 using Hyperion.ValueSerializers;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Stores a <see cref="BigInteger"/> as the 32-bit digits of its magnitude and then its sign, or

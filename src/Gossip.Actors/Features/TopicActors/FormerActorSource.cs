@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Gives a topic actor's feed what release 228347b stored for that actor.</summary>
 internal sealed class FormerActorSource(StoreAccess storage, TopicId topic, string name)

@@ -5,7 +5,7 @@ using System.Text;
 using Hyperion;
 using Hyperion.ValueSerializers;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Reads the manifests in Hyperion's format. Before the first value of a type, Hyperion writes a

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.TopicActors.Failures;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>What topic actors need of a running node. A test can run them without one.</summary>
 internal interface ITopicActorHost

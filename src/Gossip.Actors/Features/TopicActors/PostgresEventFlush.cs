@@ -1,7 +1,6 @@
-using Gossip.Actors.Storage;
 using Npgsql;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Makes an event of a topic actor durable where the journal's own commit does not prove that: with

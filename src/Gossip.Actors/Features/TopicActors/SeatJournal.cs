@@ -2,9 +2,8 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Keeps the events of topic actors in a seat. Every event is an array of bytes.</summary>
 internal sealed class SeatJournal : AsyncWriteJournal

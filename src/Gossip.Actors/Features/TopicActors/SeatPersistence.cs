@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Gives the persistence plugins of a seat the writer of its store. Akka.Persistence.Sql would use

@@ -1,8 +1,7 @@
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Keeps the snapshots of topic actors in a seat. Each is an array of bytes.</summary>
 internal sealed class SeatSnapshotStore : SnapshotStore

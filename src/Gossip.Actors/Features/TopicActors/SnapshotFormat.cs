@@ -1,6 +1,6 @@
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+using ActorSnapshot = Gossip.Actors.Protocol.Wire.Proto.ActorSnapshot;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// The format version of a topic actor's snapshot. Every version is an <see cref="ActorSnapshot"/>

@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// The names and types of all members that a topic actor's state can contain. Hyperion assigns

@@ -1,10 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Remembers the topic actors that have stored a state, an event or a publish key, and finds those

@@ -1,6 +1,6 @@
-using Gossip.Actors.Wire.Proto;
+using Gossip.Actors.Protocol.Wire.Proto;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Options for the start of a topic actor.</summary>
 /// <param name="IsAnew">Whether to ignore its snapshot and begin with the first entry.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.TopicActors.Replay;
+using Gossip.Actors.Features.TopicActors.State;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Creates one instance of a topic actor, and gives it access to its node.</summary>
 internal sealed class TopicActorContext(

@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using Google.Protobuf;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
+using Gossip.Actors.Features.TopicActors.Failures;
+using Gossip.Actors.Features.TopicActors.Replay;
+using ActorEvent = Gossip.Actors.Protocol.Wire.Proto.ActorEvent;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Sends a topic actor its state, then one entry at a time, and stores its snapshots and events
@@ -566,7 +565,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void EndSave(SaveSnapshotSuccess saved)
     {
         // Akka's in-memory store takes "up to 0" for all snapshots.
-        // See tests/upstream/akka-snapshots-before-the-first.sh.
+        // See tests/Tools/upstream/akka-snapshots-before-the-first.sh.
         if (saved.Metadata.SequenceNr > 1)
         {
             _deleting++;

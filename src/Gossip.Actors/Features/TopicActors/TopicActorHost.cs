@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.TopicActors.Failures;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Connects topic actors to the topics of their node.</summary>
 internal sealed class TopicActorHost(
-    CarriedTopics topics, TopicAdministration administration, MessagingParts messaging,
+    CarriedTopics topics, TopicAdministration administration, MessagePipelines messaging,
     ActorOutputIds ids, TrustGatePolicies policies, SignalRouter router)
     : ITopicActorHost
 {

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Log messages about the failures and upgrades of topic actors.</summary>
 internal static partial class TopicActorLog

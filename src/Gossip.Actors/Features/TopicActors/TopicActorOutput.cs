@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.TopicActors.Replay;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>Collects what a topic actor publishes for one entry, and publishes it once.</summary>
 /// <param name="context">The actor's access to its node.</param>

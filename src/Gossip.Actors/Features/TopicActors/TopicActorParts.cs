@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>The parts of the node that its topic actors use.</summary>
 internal sealed record TopicActorParts(

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
-using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
-using ActorMessagePlace = Gossip.Actors.Wire.Proto.ActorMessagePlace;
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+using Gossip.Actors.Features.TopicActors.Failures;
+using Gossip.Actors.Features.TopicActors.Replay;
+using ActorEvent = Gossip.Actors.Protocol.Wire.Proto.ActorEvent;
+using ActorMessagePlace = Gossip.Actors.Protocol.Wire.Proto.ActorMessagePlace;
+using ActorSnapshot = Gossip.Actors.Protocol.Wire.Proto.ActorSnapshot;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// Progress of one topic actor. Written by its feed while that runs, otherwise by its supervisor;

@@ -1,10 +1,8 @@
 using Akka.Actor;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using Reaction = Gossip.Actors.Runtime.FailureSeries.Reaction;
+using Gossip.Actors.Features.TopicActors.Failures;
+using Reaction = Gossip.Actors.Features.TopicActors.Failures.FailureSeries.Reaction;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors;
 
 /// <summary>
 /// The parent of one topic actor, <c>/user/gossip/topics/TOPIC/NAME</c>, which users send messages
@@ -138,7 +136,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
                 // It belongs to an instance or a retry that has ended.
                 break;
             case var _ when IsParked:
-                Sender.Tell(new Status.Failure(TopicActors.ParkedError(_progress)));
+                Sender.Tell(new Status.Failure(TopicActorsFeature.ParkedError(_progress)));
                 break;
             case var _ when _isOpen:
                 _actor.Forward(message);

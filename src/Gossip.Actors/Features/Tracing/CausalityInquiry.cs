@@ -1,8 +1,7 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Tracing;
 
 /// <summary>Reads vector clocks from this node's store, and compares messages by them.</summary>
 internal sealed partial class CausalityInquiry(

@@ -1,14 +1,15 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Diagnosis;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.TopicActors;
+using Gossip.Actors.Features.Tracing.Diagnosis;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Tracing;
 
 /// <summary>Collects what became of an entry at all nodes that can be asked.</summary>
 internal sealed class EntryInquiry(
     NodeContext node, EntrySearch search, EntryTracer tracer, CarriedTopics carriedTopics,
-    NodeReadModel status, MachineCalls calls, PeerAdministration administration, TopicActors actors,
-    PeerProblems problems)
+    NodeReadModel status, MachineCalls calls, PeerAdministration administration,
+    TopicActorsFeature actors, PeerProblems problems)
 {
     /// <summary>Peers that are asked, one after the other, to ask a node of theirs.</summary>
     private const int RelaysMax = 8;

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Tracing;
 
 /// <summary>Finds the entry that a text names: by its id, a beginning of it, or its slot.
 /// </summary>

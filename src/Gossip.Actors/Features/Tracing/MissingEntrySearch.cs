@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Diagnosis;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Tracing.Diagnosis;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Tracing;
 
 /// <summary>Finds the entries that this node holds and another lacks.</summary>
 internal sealed class MissingEntrySearch(

@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Tracing;
 
 /// <summary>Reads the full name of a slot: <see cref="Dot.Name"/>.</summary>
 internal static class SlotName

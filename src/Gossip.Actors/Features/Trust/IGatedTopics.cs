@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Trust;
+using Gossip.Actors.Features.Trust.Rules;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Trust;
 
 /// <summary>
 /// A topic whose members this node admits and removes by trust, as its owner or as a delegate.

@@ -1,8 +1,7 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Trust;
+using Gossip.Actors.Features.Trust.Rules;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Trust;
 
 /// <summary>
 /// Keeps the members of trust-gated topics in line with their scores: invites and revokes at each

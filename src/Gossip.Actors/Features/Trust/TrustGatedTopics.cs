@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Trust.Rules;
 using Gossip.Actors.Trust;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Trust;
 
 /// <summary>The trust-gated topics whose policy this node may change.</summary>
 internal sealed class TrustGatedTopics(

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Trust.Rules;
 using Gossip.Actors.Trust;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Trust;
 
 /// <summary>
 /// Reads every delivered attestation into a trust graph and answers from it. A graph answers once

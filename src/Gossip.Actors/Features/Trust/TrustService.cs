@@ -1,8 +1,7 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Trust.Rules;
 using Gossip.Actors.Trust;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Trust;
 
 /// <summary>
 /// Publishes this node's attestations, and answers trust questions. Its background work runs in
@@ -37,17 +36,12 @@ internal sealed class TrustService(
 
     public IEnumerable<KeyValuePair<string, long>> Counters => _feed is null ? [] : _feed.Counters;
 
-    public Job GraphJob => new("trust-graph", "The node cannot read attestations", ReadGraphAsync)
-    {
-        RetryDelay = node.Options.Times.ActorRetry,
-    };
+    public Job GraphJob =>
+        Describe("trust-graph", "The node cannot read attestations", ReadGraphAsync);
 
-    private Job GatesJob => new(
+    private Job GatesJob => Describe(
         "trust-gates", "The node cannot manage the invitations of trust-gated topics",
-        KeepGatesAsync)
-    {
-        RetryDelay = node.Options.Times.ActorRetry,
-    };
+        KeepGatesAsync);
 
     private TrustMode Mode => node.Options.Trust.Enabled;
 
@@ -152,6 +146,9 @@ internal sealed class TrustService(
         await _life.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _feed?.Stop();
     }
+
+    private Job Describe(string name, string failure, Func<CancellationToken, Task> run) =>
+        new(name, failure, run) { RetryDelay = node.Options.Times.ActorRetry };
 
     private async Task UntilStopAsync(Func<CancellationToken, Task> work, CancellationToken stop)
     {

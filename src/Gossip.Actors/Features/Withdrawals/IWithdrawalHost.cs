@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>What a <see cref="TopicWithdrawals"/> needs of a node, real or simulated.</summary>
 internal interface IWithdrawalHost

@@ -1,8 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>
 /// Copies the messages of a topic that was founded for the second time into the first one. They are

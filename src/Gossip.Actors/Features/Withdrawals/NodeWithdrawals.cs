@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
+using Gossip.Actors.Features.Latest;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>
 /// Runs a <see cref="TopicWithdrawals"/> for each topic that needs one, and reports their messages
@@ -29,7 +28,7 @@ internal sealed class NodeWithdrawals(
     public IWithdrawalHost Host => host;
 
     public static NodeWithdrawals Add(
-        NodeFrame frame, MessagingParts messaging, LatestTopics latest)
+        NodeFrame frame, MessagePipelines messaging, LatestTopics latest)
     {
         var host = new WithdrawalHost(
             frame.Node, frame.Facts, messaging.Ids, messaging.Publisher, frame.Router,

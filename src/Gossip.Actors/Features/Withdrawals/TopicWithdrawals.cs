@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>
 /// Keeps the list of a topic's withdrawn messages, and works it off: messages of a fork are

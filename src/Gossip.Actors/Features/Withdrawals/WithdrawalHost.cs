@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>Connects the lists of withdrawn messages to the running node.</summary>
 internal sealed class WithdrawalHost(

@@ -1,8 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>
 /// Remembers across restarts which withdrawn entries were published again or discarded. Each

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.Withdrawals;
 
 /// <summary>The withdrawn entries of one log that nobody has dealt with.</summary>
 /// <param name="log">The log.</param>

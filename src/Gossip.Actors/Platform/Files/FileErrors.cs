@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>
 /// Classifies errors of files. On Unix, an exception's HResult is the errno, and Linux and macOS

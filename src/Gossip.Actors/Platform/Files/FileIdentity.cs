@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
-using Gossip.Actors.Platform;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>
 /// Identity of a file. A copy has another inode, device or machine. The inode includes the time of

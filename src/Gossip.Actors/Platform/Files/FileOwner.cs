@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>The user and the group that own a file. .NET has no API for them.</summary>
 internal readonly record struct FileOwner(uint User, uint Group)

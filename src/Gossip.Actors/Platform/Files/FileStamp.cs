@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>
 /// On Windows and macOS, a text that stays the same only while a closed file is neither changed,

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>
 /// Reads the <see cref="FileStamp"/> on macOS: the machine, the inode, and the times of birth and

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>Flushes on macOS, where fsync leaves the data in the cache of the drive.</summary>
 internal static class MacFlush

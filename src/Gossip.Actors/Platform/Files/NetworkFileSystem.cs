@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Platform;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>Recognizes the file systems on which SQLite's write-ahead log is not safe.</summary>
 internal static class NetworkFileSystem

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>Creates files and folders that other users cannot open at any time.</summary>
 internal static class OwnerOnlyFiles

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Platform.Files;
 
 /// <summary>Flushes a folder on Windows, where .NET cannot open one.</summary>
 internal static class WindowsFolder

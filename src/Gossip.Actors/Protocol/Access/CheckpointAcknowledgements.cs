@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>
 /// Records which checkpoints of entities the owner and the successors hold. Whoever can cut a

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>A key that could write until a revocation or a take-over.</summary>
 /// <param name="Did">The key.</param>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>
 /// The entries of an appointee's policy log that its revocation keeps. The cut is only a slot

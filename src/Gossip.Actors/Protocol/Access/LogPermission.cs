@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>Whether a topic's policy admits a log.</summary>
 internal enum PermissionState

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>
 /// Raises the end of logs whose revocation has become void. The withdrawn entries are still in the

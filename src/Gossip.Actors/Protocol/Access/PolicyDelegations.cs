@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>
 /// Delegations of the right to write policy, and the slots up to which their entries count. The

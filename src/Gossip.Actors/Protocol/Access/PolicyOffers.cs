@@ -1,6 +1,4 @@
-using Gossip.Actors.Wire;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>
 /// Brings a policy up to date that is too old to name the peer at hand: that of a node which was

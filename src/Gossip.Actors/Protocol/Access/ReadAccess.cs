@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>Identities that may read a topic, as far as this node knows its policy.</summary>
 internal sealed class ReadAccess

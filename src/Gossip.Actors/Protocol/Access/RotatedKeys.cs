@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>The keys of one invitation whose invited key was rotated.</summary>
 /// <param name="All">The invited key and all its successors.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>
 /// Policy entries for keys that have lost the right to read: revoked members, the replaced owner, a

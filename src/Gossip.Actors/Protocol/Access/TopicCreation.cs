@@ -1,6 +1,4 @@
-using Gossip.Actors.Wire;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Access;
 
 /// <summary>Creates a topic with an owner; its first entry's id becomes the topic's id.</summary>
 internal static class TopicCreation

@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Gossip.Actors.SetReconciliation;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Tracks the logs of a topic that changed lately, so that a round in a busy topic need not visit

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Actors.SetReconciliation;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// A round of anti-entropy with one peer: summary, digests, closing (README.md tells the steps).
@@ -232,7 +231,7 @@ internal sealed class AntiEntropyRound(
         var differing = new List<TopicRound>();
         var equal = new List<TopicRound>();
         var answered = new HashSet<TopicId>();
-        var rowsLeft = Wire.WireLimits.RowsMax;
+        var rowsLeft = WireLimits.RowsMax;
         foreach (var theirs in digests)
         {
             if (!_topics.TryGetValue(theirs.Topic, out var topic))
@@ -298,7 +297,7 @@ internal sealed class AntiEntropyRound(
         TellCompared(differing.Select(t => (t.Held.Topic, t.Theirs)), false, Whole(equal), outbox);
         Queue(differing);
         TellTopics(outbox);
-        foreach (var some in Wire.MessageCodec.Split(ours, digest => digest.SizeMax))
+        foreach (var some in MessageCodec.Split(ours, digest => digest.SizeMax))
         {
             Say(RoundStep.Digests, default, some, outbox);
         }

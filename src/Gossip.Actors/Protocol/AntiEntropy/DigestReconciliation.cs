@@ -1,6 +1,4 @@
-using Gossip.Actors.SetReconciliation;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Finds which digests of a topic differ from a peer's, without showing all of them.

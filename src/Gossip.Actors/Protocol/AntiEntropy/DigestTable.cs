@@ -2,7 +2,7 @@ using System.Collections;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// The digests of a topic's logs, in their sort order. The digest of a packed log is created each

@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// This node's digests that a round has found equal to the peer's: those in a range of logs.

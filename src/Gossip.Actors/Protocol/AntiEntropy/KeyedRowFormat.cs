@@ -1,8 +1,6 @@
 using System.Runtime.InteropServices;
-using Gossip.Actors.SetReconciliation;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Log digests as bytes, in a round with a key: some 6 for a log that has a number, and two for

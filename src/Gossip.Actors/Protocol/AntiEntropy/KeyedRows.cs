@@ -1,6 +1,4 @@
-using Gossip.Actors.SetReconciliation;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Writes and reads the log digests of one topic in a round with a key. A log that both sides can

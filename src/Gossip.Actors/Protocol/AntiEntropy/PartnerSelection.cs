@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// A strategy that chooses the peers with which the next rounds begin. A further one is a class and

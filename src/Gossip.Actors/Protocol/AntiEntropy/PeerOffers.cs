@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>Offers of one peer in one topic, and the requests that run with it.</summary>
 internal sealed class PeerOffers

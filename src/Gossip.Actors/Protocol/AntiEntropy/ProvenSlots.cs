@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Records which slots of this node's durable logs one peer has held. Its head alone does not show

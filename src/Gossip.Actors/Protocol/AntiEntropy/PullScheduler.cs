@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Decides which entries to request from which peer. Peers offer what they hold and we lack; a few

@@ -1,6 +1,4 @@
-using Gossip.Actors.SetReconciliation;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Chooses by which method nodes find out which logs of a topic differ: the one that somebody

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
-using Gossip.Actors.SetReconciliation;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// The key of one round. Under it both sides name ids and logs in a few bytes: who signs an entry

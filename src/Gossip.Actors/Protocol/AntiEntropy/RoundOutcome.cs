@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>Result of a round, and how many slots each side lacked.</summary>
 internal sealed record RoundOutcome(bool IsEqual, string Text, long TheyLacked, long WeLacked)

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Slots that this peer has not offered but may still hold. They are requested until it answers, or

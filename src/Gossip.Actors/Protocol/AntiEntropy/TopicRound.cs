@@ -1,10 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Actors.SetReconciliation;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>One topic in one round: what each side has shown of it.</summary>
 internal sealed class TopicRound(

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>Digests of one topic's logs, as they were durable at one moment.</summary>
 /// <param name="Topic">The topic.</param>

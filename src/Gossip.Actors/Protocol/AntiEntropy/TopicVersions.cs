@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using Gossip.Actors.SetReconciliation;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>Durable holdings of one topic, and what each peer last claimed to hold of it.</summary>
 internal sealed class TopicVersions(TopicId id, TopicName name, Did self)

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>The connected peers of a topic whose copies do not count, by the reason.</summary>
 /// <param name="Shorter">Those whose limits for the topic are shorter than this node's.</param>

@@ -1,6 +1,4 @@
-using Gossip.Actors.Wire;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>
 /// Records what this node holds and what each peer last claimed, and derives heads to tell, digests

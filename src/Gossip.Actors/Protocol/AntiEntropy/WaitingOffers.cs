@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.AntiEntropy;
 
 /// <summary>What a peer holds of a log, as it said by a head or in a round.</summary>
 internal readonly record struct Offer(Link Link, LogDigest Digest, bool IsHead);

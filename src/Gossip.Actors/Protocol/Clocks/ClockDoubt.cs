@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Clocks;
 
 /// <summary>
 /// Why a node doubts its clock, in a form that outlasts a restart. Other times are given in the

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Clocks;
 
 /// <summary>
 /// Decides whether a node can trust its wall clock, and which time it uses if it cannot.

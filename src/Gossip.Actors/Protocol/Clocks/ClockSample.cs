@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Clocks;
 
 /// <summary>A reading of a peer's wall clock.</summary>
 /// <param name="Offset">The milliseconds by which it was ahead of this node's wall clock.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Clocks;
 
 /// <summary>
 /// The one place that notices that the process has not run, as in a suspend, a debugger or a frozen

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Clocks;
 
 /// <summary>
 /// Remembers the different times by which this node and its witnesses may have dated something.

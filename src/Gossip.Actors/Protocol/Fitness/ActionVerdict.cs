@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>What an <see cref="ActionGate"/> has decided at one moment.</summary>
 /// <param name="Situation">What the node knew.</param>

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>Decides when a node that has started or joined a topic has what its members have.
 /// </summary>

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>
 /// Finds out which topics a session's peer has, and how far it is with its own catch-up. A peer

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>
 /// How far a node is with its first catch-up. It tells its peers, so that two empty nodes do not

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>What <see cref="TopicFitness"/> concludes from an observation.</summary>
 internal readonly record struct FitnessReport(FitnessCause Cause)

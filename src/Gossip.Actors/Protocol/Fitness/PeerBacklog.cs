@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>
 /// Tracks what one peer has shown of a topic in rounds and this node still lacks. Unlike equality,

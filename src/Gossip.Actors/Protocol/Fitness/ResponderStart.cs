@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>
 /// Decides whether the requests of running members can reach a responder that has just started.

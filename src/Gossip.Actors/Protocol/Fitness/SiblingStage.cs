@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>How far a topic is with its first catch-up with a shared store in this run.</summary>
 internal enum SiblingStage

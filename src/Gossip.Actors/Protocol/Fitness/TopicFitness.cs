@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>
 /// Decides the <see cref="TopicCondition"/> of one topic on this node. Readiness, health, consumer

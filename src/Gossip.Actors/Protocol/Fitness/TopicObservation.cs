@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Fitness;
 
 /// <summary>What a node knows about its copy of a topic at one moment.</summary>
 internal sealed record TopicObservation

@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using Gossip.Actors.Cryptography;
 using SimpleBase;
 
 namespace Gossip.Actors.Protocol;

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>
 /// Notices that this node was cut off from a peer for longer than a memory topic keeps entries.

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>Chooses the empty logs that a memory topic has remembered for long enough.</summary>
 internal sealed class EmptyLogs(TopicState topic)

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>Applies the ages that a peer tells with the entries of a memory topic.</summary>
 internal static class MemoryAges

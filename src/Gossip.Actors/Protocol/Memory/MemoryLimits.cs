@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>How long and how much this node keeps of a memory topic. Neither is ever zero.
 /// </summary>

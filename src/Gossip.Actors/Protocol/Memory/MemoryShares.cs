@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>
 /// Keeps all memory topics together within <c>retention.memory-bytes-max</c>. The largest topics

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>
 /// Does for a memory topic what a durable one does not need: keeps it within its limits at every

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>
 /// Deletes the oldest entries of a memory topic, whether they were delivered and read or not. Ages

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>
 /// Selects what a memory topic with an owner keeps on disk, so that revocations outlast a restart

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Memory;
 
 /// <summary>
 /// Gives up the gaps and dependencies of a memory topic that no connected peer can serve, so that

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>Describes how far a peer's clock is from this node's.</summary>
 internal static class ClockOffsets

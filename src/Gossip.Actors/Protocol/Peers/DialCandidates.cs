@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>
 /// Known peers that need not be connected. Says how many more connections this node wants, and

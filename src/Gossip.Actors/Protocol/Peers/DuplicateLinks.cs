@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>Keeps one link per peer: both sides end the same one of two.</summary>
 internal static class DuplicateLinks

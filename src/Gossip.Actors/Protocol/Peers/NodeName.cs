@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>
 /// The rule for names of nodes. A name is only shown to people: it proves nothing, and need not be

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>Node at the other end of a link, as its hello and its certificate say.</summary>
 internal sealed record Peer(Did Did, ulong Instance, string ListenAddress, string? DialedAddress)

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>
 /// Decides which peers to connect to. Dials the bootstrap addresses, discovered ones and those of

@@ -1,6 +1,4 @@
-using Gossip.Actors.Wire;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>
 /// How far one peer was asked whom it knows: for all that it has between two of its numbers. First

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>
 /// Learns of peers by asking known ones whom they know: each new peer at once, then one after the

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>Why a node that answers does not replicate everything with this one.</summary>
 internal enum PeerProblemKind

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>
 /// Address of a node, signed by that node. Relayed as the bytes that were signed, so that nobody

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Peers;
 
 /// <summary>An operator's statement that a node is gone for good.</summary>
 /// <param name="Id">Random, so that each node passes it on only once.</param>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>Puts new entries, and proofs of forks, into messages that fit a frame.</summary>
 internal static class Announcements

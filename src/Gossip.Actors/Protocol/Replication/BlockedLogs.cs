@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>The logs whose next entry waits for a slot of another log.</summary>
 internal sealed class BlockedLogs

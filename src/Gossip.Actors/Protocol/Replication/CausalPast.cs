@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>
 /// What this node has delivered in a topic, and therefore what its next entry follows. The logs are

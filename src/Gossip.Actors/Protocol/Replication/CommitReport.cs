@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>Tells callers, links and users of this node what a commit changed.</summary>
 internal static class CommitReport

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>The part of a header that delivery needs. It keeps no received frame alive.</summary>
 internal sealed record DeliveryHeader(

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>
 /// Judges each arriving entry: format, policy, closure, duplicates, contradictions, and the

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>Keeps the headers of undelivered entries from one commit to the next.</summary>
 internal sealed class HeaderCache

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>
 /// This node as an author: its identity, its key, and a source of random incarnations, under which

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>Searches and updates arrays that are ordered by log, with one item for a log.</summary>
 internal static class LogLists

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>
 /// What a store that several nodes share answers to a commit: where it has placed the entries, and

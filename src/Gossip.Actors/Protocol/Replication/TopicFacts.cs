@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Replication;
 
 /// <summary>
 /// What the rest of the node knows about a topic. Its actor reads these facts before each step, and

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// How many processes are connected to a node with the key of its peer. The copies of a cloned disk

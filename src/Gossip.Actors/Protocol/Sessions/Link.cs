@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>Identifies a connection. Numbered by the node, never re-used.</summary>
 internal readonly record struct Link(long Number) : IComparable<Link>

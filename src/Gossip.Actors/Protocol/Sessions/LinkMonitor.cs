@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Adapts a session to the speed of its link. It sees all messages in both directions, paces pull

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Tells by a late timer that this node itself was held up: stopped, swapped out, overloaded. What

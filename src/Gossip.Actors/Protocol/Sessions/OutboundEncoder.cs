@@ -1,6 +1,4 @@
-using Gossip.Actors.Wire;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Encodes messages for one link: in frames that the peer takes, and compressed where both sides

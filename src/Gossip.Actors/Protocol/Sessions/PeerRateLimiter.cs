@@ -1,6 +1,4 @@
-using Gossip.Actors.Wire;
-
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Rate limits of one identity. All its links share them, and so does its next link: reconnecting

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Sends the pull requests of all topics on one link within its <see cref="PullWindow"/>, and tells

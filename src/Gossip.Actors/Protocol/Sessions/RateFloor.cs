@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Decides whether arriving bytes count as progress. The floor is 512 bytes per second, so that

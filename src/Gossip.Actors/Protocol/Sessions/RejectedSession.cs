@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Takes the place of a session when the identity that the connection proved is barred: sends a
@@ -30,7 +30,7 @@ internal sealed class RejectedSession(Link link, Did proven, string? dialedAddre
     {
         outbox.Refuse(RefusalCode.PeerBanned, $"{proven.Tail}: {reason}");
         var goodbye = new GossipMessage.Goodbye(GoodbyeCode.Banned, reason);
-        outbox.Add(Effect.Transmit.Of(link, goodbye, Wire.MessageCodec.Encode(goodbye, null)));
+        outbox.Add(Effect.Transmit.Of(link, goodbye, MessageCodec.Encode(goodbye, null)));
         if (dialedAddress is not null)
         {
             outbox.Tell(new Signal.DialFailed(dialedAddress, GoodbyeCode.Banned, reason)

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Numbers the direct messages for one peer, and keeps each until the peer has acknowledged it, so

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Wire;
 
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Sessions;
 
 /// <summary>
 /// Topics shared with one peer: those that both carry, that the peer may read as far as we know,

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Tracing;
 
 /// <summary>
 /// Rebuilds the vector clock of an entry. A header omits the components that earlier entries imply,

@@ -114,10 +114,3 @@ public sealed record EntryTrace(EntryState State)
 /// <param name="From">The sender; null if it is not known any more.</param>
 /// <param name="At">Unix milliseconds.</param>
 public sealed record EntryRefusal(string Code, Did? From, long At);
-
-/// <summary>Entry that a refusal is about, and the link on which it came.</summary>
-internal readonly record struct RefusedEntry(TopicId Topic, EntryId Id, Dot Dot, Link Link);
-
-/// <summary>Entries of one log that came from a peer in a row.</summary>
-internal readonly record struct ArrivedEntries(
-    LogId Log, SeqRange Slots, Did From, EntryArrival Arrival);

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Protocol;
+namespace Gossip.Actors.Protocol.Tracing;
 
 /// <summary>Tells what one topic knows of a slot: held, delivered, waiting, requested.</summary>
 internal sealed class SlotTracer(TopicState topic, Delivery delivery, TopicSync sync)

@@ -1,7 +1,4 @@
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Memory;
 
 /// <summary>The topics that were left in memory; see <see cref="ITopicRemovalStore"/>.</summary>
 internal sealed class MemoryLeftTopics(SegmentLength segmentLength)

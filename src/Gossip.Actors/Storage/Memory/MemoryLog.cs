@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Memory;
 
 /// <summary>Entries of one log in a <see cref="MemoryTopic"/>, in seq order.</summary>
 internal sealed class MemoryLog(LogId log, SegmentLength segmentLength)

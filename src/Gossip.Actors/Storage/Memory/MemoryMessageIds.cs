@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Memory;
 
 /// <summary>The message ids of one topic in memory; see <see cref="IMessageIdStore"/>.</summary>
 internal sealed class MemoryMessageIds(Func<LogId, MemoryLog> logOf)

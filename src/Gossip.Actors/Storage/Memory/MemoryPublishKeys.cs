@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Memory;
 
 /// <summary>The publish keys of one topic in memory; see <see cref="SqlPublishKeys"/>.</summary>
 internal sealed class MemoryPublishKeys(Func<LogId, MemoryLog> logOf)

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

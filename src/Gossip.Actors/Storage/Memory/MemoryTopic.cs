@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Memory;
 
 /// <summary>One topic in memory.</summary>
 internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segmentLength)

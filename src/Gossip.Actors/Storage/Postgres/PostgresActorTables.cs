@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// Keeps the snapshots and events of topic actors in the schema <c>gossip</c>. Release 50a6274 put

@@ -1,8 +1,7 @@
 using System.Net.Sockets;
-using Gossip.Actors.Protocol;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>A database of PostgreSQL, as a store uses it.</summary>
 internal class PostgresDatabase(PostgresConnections connections) : ISqlDatabase

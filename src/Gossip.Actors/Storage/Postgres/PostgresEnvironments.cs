@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>Applies the <see cref="CopyGuard"/> to the store of one node.</summary>
 internal static class PostgresEnvironments

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>The log messages about PostgreSQL.</summary>
 internal static partial class PostgresLog

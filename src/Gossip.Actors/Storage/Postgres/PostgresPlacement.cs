@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// Chooses the schema of a store. Behind a pooler that ignored its search path, release 50a6274

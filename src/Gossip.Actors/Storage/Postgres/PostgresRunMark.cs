@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// A file that lets a node tell after its own crash that its database was not restored meanwhile.

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// The tables of <see cref="SqliteSchema"/> in PostgreSQL. The n-th migration leads to version n. A
@@ -152,7 +152,7 @@ internal static class PostgresSchema
     /// </summary>
     private const string GroupAttempts = "SELECT 1";
 
-    /// <summary>See <see cref="Protocol.LogRecord.ImpliedAt"/>.</summary>
+    /// <summary>See <see cref="LogRecord.ImpliedAt"/>.</summary>
     private const string ImpliedSlots =
         "ALTER TABLE logs ADD COLUMN implied_at bigint NOT NULL DEFAULT 0";
 

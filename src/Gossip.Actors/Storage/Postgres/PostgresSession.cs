@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// A connection to PostgreSQL. The statements of a transaction travel together, so that a commit of

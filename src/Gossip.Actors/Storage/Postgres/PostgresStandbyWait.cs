@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// Detects that a commit stopped waiting for a synchronous standby. The server cannot undo the

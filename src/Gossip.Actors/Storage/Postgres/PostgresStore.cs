@@ -1,4 +1,3 @@
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Storage;

@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>
 /// What exists of one of the node's schemas. A restore creates the tables, loads their rows, and

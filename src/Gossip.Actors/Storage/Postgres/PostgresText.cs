@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres;
 
 /// <summary>PostgreSQL's text has no U+0000. It is escaped, so that names stay distinct.</summary>
 internal static class PostgresText

@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Routing;
 
 /// <summary>
 /// Lets a caller that does not need the store go on while the store fails or hangs, and finishes

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Routing;
 
 /// <summary>
 /// Moves the <see cref="StoredPolicy"/> of a memory topic between the disk and memory. The disk is

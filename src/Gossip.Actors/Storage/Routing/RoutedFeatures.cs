@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Routing;
 
 /// <summary>
 /// Sends the calls of a durable store's features that concern a memory topic to that topic's store.

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Routing;
 
 /// <summary>
 /// The store as a running node sees it. Each memory topic has a <see cref="MemoryStore"/> of its

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// Reads what other nodes have written to a shared store, and remembers how far this node has
@@ -152,7 +151,7 @@ internal sealed class FollowedTopics(SqlSession session, SqlTopicCache topics)
 
     private List<(Did Seat, long Number)> ReadSeats(TopicId topic)
     {
-        var seats = SharedTopics.ReadSeats(session, topic);
+        var seats = SeatTopicRows.ReadSeats(session, topic);
         seats.ForEach(each => _seats[each.Seat] = true);
         return seats;
     }
@@ -236,5 +235,5 @@ internal sealed record TopicVersion(long Number, long Changes, long Revision, lo
     public HashSet<Did>? Apart { get; init; }
 
     /// <summary>Its sum with any count of changes fits into 63 bits.</summary>
-    public static long DrawRevision() => (long)(Platform.RandomSource.NextNumber() >> 2);
+    public static long DrawRevision() => (long)(RandomSource.NextNumber() >> 2);
 }

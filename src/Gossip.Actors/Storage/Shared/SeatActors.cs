@@ -1,9 +1,9 @@
 using System.Data.Common;
 using Google.Protobuf;
-using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+using ActorEvent = Gossip.Actors.Protocol.Wire.Proto.ActorEvent;
+using ActorSnapshot = Gossip.Actors.Protocol.Wire.Proto.ActorSnapshot;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>How far one version of a topic actor has handled everything and stored its output.
 /// </summary>

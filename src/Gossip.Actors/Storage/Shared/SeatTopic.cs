@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>A durable public topic of a seat.</summary>
 /// <param name="Name">The name of the topic.</param>

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// Takes topics from the seats of a shared store. An application asks for that by marking the

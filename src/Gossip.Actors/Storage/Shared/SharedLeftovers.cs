@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// Deletes the bulk of the topics that seats have left, in many transactions. The table

@@ -1,7 +1,6 @@
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>The table of the <see cref="TopicMarks"/> that all seats share.</summary>
 internal static class SharedMarks

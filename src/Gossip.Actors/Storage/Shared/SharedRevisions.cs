@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// Writes the commits to a shared store that take something away: trims, and revisions such as

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// One seat's view of the tables that all seats of a database share. It shows the entries of a
@@ -52,7 +51,7 @@ internal partial class SharedStore : SqlStore, ITopicRemovalStore, IGroupStore
         var run = new SharedRun(writing, time);
         ((ISharedSession)writing).ServerRun = run;
         run.Enter();
-        SharedTopics.Enter(writing, ((ISharedSession)writing).Seat);
+        SeatTopicRows.Enter(writing, ((ISharedSession)writing).Seat);
         var moved = writing.GetMeta(MarkKey) is not { } mark || mark == run.Mark
             ? null
             : StoreLoss.Describe(

@@ -1,8 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// Keeps the ages in a shared store right. The server dates each entry by its own clock, and this

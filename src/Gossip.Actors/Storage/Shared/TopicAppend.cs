@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Shared;
 
 /// <summary>
 /// The entries and placements of a commit, as a shared store merges them with those of other nodes.

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Statements for a row that is rewritten all the time.</summary>
 /// <remarks>

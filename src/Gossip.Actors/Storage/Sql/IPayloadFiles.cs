@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Payload lists that a database keeps in files beside it; their rows hold no bytes. Changes belong

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>What differs between the databases under a <see cref="SqlStore"/>.</summary>
 internal interface ISqlDatabase

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>The versions of a store's schema before and after it was opened.</summary>
 internal readonly record struct SchemaUpgrade(int From, int To)

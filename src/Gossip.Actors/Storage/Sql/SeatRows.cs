@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Marks the places in a statement that concern only one node's own rows, such as its

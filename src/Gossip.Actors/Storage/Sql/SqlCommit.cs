@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Writes a batch to the tables, inside the writer's transaction.</summary>
 internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Reads and writes consumers' positions and names in the tables.</summary>
 internal static class SqlConsumers

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Names entries whose bytes changed in the database, and writes them anew.</summary>
 internal static class SqlDamage

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Keeps the last header of a log whose entries are all deleted.</summary>
 internal static class SqlDeletedHeads

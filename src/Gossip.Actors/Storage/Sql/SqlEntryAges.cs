@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Dates single entries. An entry's row has its time of arrival and is never rewritten, and two

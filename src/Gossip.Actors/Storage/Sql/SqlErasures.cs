@@ -1,7 +1,6 @@
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Erases payloads from the tables, and keeps the statements that erase them.</summary>
 internal static class SqlErasures

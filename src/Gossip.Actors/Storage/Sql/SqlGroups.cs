@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Reads and writes the table of <see cref="IGroupStore"/>.</summary>
 internal static class SqlGroups

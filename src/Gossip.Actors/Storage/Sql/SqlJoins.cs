@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Adds topics to the tables. The joins of new topics that wait for the writer at the same time
@@ -133,7 +131,7 @@ internal sealed class SqlJoins(
         var byId = joins.ToDictionary(join => join.Topic.Id);
         if (session is ISharedSession { Seat: var seat })
         {
-            var joined = SharedTopics.Join(session, seat, joins.Select(join => join.Topic));
+            var joined = SeatTopicRows.Join(session, seat, joins.Select(join => join.Topic));
             return (joined.ConvertAll(topic => (byId[topic.Id], topic.Number)), null);
         }
 

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Marks topics as left, and deletes their rows; see <see cref="ITopicRemovalStore"/>. The rows go

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Reads the records of all logs of a topic, of which there can be very many.</summary>
 internal static class SqlLogRecords

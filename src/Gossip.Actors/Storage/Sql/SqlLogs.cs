@@ -1,7 +1,6 @@
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// The logs of one topic as the writer knows them. A log is read when it is first needed, so

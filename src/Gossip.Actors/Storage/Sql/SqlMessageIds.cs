@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Reads and writes the tables of <see cref="IMessageIdStore"/>.</summary>
 internal static class SqlMessageIds

@@ -1,8 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Ranges of positions that a store skips because it may have lost commits. Readers may hold

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Reads and writes publish keys. The table <c>keys</c> has those that this store committed;

@@ -1,9 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// A few read-only connections beside the writer, which see committed data. Each read is one

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Lets one statement take many rows.</summary>
 internal static class SqlRowLists

@@ -2,9 +2,8 @@ using System.Buffers.Binary;
 using System.Data.Common;
 using System.Globalization;
 using System.Numerics;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Converts rows into the objects that they store. Throws a <see cref="FormatException"/> for

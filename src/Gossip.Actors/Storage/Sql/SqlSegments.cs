@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Reads, writes and removes segments, which sum up the entries of 1,024 slots of a log.

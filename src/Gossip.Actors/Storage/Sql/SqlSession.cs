@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// One connection to a database, for one thread at a time. Statements are those that SQLite and

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.ComponentModel;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Data.Common;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Reads and writes tombstones: erased entries, which outlive retention.</summary>
 internal static class SqlTombstones

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Runs the steps of <see cref="SqlLeftTopics"/> between other writes.</summary>
 internal sealed class SqlTopicRemoval(SqlStore store, SqlReaders reads, DeliveredCache cache)

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>Reads and writes <see cref="TopicRecord.Unconfirmed"/>.</summary>
 internal static class SqlUnconfirmedKeys

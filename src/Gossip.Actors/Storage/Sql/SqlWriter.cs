@@ -1,11 +1,7 @@
 using System.Data.Common;
 using System.Threading.Channels;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// Commits batches. One thread owns the writing connection and takes everything that waits into one

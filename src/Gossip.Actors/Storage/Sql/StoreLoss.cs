@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sql;
 
 /// <summary>
 /// What a store does when it may lack commits that it once acknowledged: it gives up every number

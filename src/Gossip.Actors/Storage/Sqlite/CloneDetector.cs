@@ -1,6 +1,4 @@
-using Gossip.Actors.Platform;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Detects that the store's file was copied, restored or changed since this node closed it. Such a

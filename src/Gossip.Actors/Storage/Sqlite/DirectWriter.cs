@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Writes whole blocks to files, past the page cache where the system can (O_DIRECT). They are
@@ -47,7 +47,7 @@ internal sealed class DirectWriter
         if (_buffer.Length < bytes)
         {
             var array = GC.AllocateUninitializedArray<byte>(
-                Math.Max(bytes, Protocol.ProtocolLimits.EntryBytesMax) + BlockBytes, pinned: true);
+                Math.Max(bytes, ProtocolLimits.EntryBytesMax) + BlockBytes, pinned: true);
             var address = Marshal.UnsafeAddrOfPinnedArrayElement(array, 0);
             _buffer = array.AsMemory((int)(-address & (BlockBytes - 1)));
         }

@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Keeps large payload lists in <see cref="SegmentFile"/>s, where they are written once: SQLite

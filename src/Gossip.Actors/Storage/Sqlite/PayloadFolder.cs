@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Keeps a database and its folder of <see cref="PayloadFiles"/> a pair. Beside another database,

@@ -1,8 +1,7 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>A SQLite file, and what its errors mean for the person who runs the node.</summary>
 internal sealed class SqliteDatabase(string file) : ISqlDatabase

@@ -1,8 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Accesses the table <c>former_actors</c>, which holds the snapshots and skipped positions of the

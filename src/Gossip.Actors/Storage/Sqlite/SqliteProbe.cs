@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
 using Microsoft.Data.Sqlite;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Reads a few facts from the store in a directory without changing it, also while its node runs.

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Makes a salvaged store claim what it holds and no more. Entries keep their positions. A missing

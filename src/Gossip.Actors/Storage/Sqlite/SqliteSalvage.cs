@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Copies every row that can still be read from a damaged file into a new one. SQLite's own

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Schema of the tables. The n-th migration leads to version n, each in a transaction of its own;
@@ -242,7 +242,7 @@ internal static class SqliteSchema
     /// </summary>
     private const string GroupAttempts = "SELECT 1";
 
-    /// <summary>See <see cref="Protocol.LogRecord.ImpliedAt"/>.</summary>
+    /// <summary>See <see cref="LogRecord.ImpliedAt"/>.</summary>
     private const string ImpliedSlots =
         "ALTER TABLE logs ADD COLUMN implied_at INTEGER NOT NULL DEFAULT 0";
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>A connection to a SQLite file, whose statements are each prepared once.</summary>
 internal sealed class SqliteSession : SqlSession
@@ -47,8 +47,9 @@ internal sealed class SqliteSession : SqlSession
     /// power. Commits change the same pages again and again, and a checkpoint at 16 MiB writes
     /// most of them once instead of four times. What is erased is overwritten with
     /// zeros. That works only if secure_delete is also on during inserts: see
-    /// tests/upstream/sqlite-secure-delete-too-late.sh. Larger pages would speed up large batches,
-    /// but every small commit would write more. Small caches save about 50 MB for each node.
+    /// tests/Tools/upstream/sqlite-secure-delete-too-late.sh. Larger pages would speed up large
+    /// batches, but every small commit would write more. Small caches save about 50 MB for each
+    /// node.
     /// </summary>
     public static SqliteSession OpenWriter(string file) => Open(
         file,

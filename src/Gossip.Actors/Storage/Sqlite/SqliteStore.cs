@@ -1,7 +1,3 @@
-using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Threading;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>

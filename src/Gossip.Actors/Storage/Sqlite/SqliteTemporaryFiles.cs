@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// SQLite sorts and journals large statements, such as migrations, in temporary files. In a

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Sqlite;
 
 /// <summary>
 /// Finds damage in the header or in the middle of SQLite's write-ahead log. SQLite takes it for the

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Tail;
 
 /// <summary>
 /// Decides whether a commit may go to the tail. It is acknowledged before the tables get it, so it

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Tail;
 
 /// <summary>
 /// A commit as the tail stores it: entries that extend their logs and are delivered at once. The

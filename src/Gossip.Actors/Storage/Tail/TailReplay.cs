@@ -1,8 +1,7 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Tail;
 
 /// <summary>Writes commits of the tail to the tables. Call it in a transaction.</summary>
 internal static class TailReplay

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Tail;
 
 /// <summary>
 /// Reads and writes the table <c>tail</c>. Each row fills one page of the file and keeps its size,

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Tail;
 
 /// <summary>
 /// A copy of the committed tail in memory. It answers the reads that come with every entry, and

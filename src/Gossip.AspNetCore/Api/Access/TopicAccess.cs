@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Node.Deletion;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

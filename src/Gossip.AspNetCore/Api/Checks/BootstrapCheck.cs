@@ -1,6 +1,8 @@
 using Gossip.Actors;
+using Gossip.Actors.Features.SharedDatabase.Seats;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
+using Gossip.Actors.Protocol.Peers;
 using Gossip.Actors.Transport;
 using Gossip.AspNetCore.Contracts;
 

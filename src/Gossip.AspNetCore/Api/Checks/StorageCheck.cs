@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Gossip.Actors;
-using Gossip.Actors.Platform;
+using Gossip.Actors.Platform.Files;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Node.Topics;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.MessageRows;

@@ -1,5 +1,7 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts.Serialization;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
-using Gossip.Actors.Delayed;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Delayed.Recurring;
+using Gossip.Actors.Features.Entities.Running;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

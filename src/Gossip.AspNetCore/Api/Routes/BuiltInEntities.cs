@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Entities.Running;
+using Gossip.Actors.Node.Deletion;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 

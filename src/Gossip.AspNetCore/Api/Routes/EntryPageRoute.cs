@@ -1,6 +1,9 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Messaging.Reading;
+using Gossip.Actors.Messaging.Reading.Selection;
+using Gossip.Actors.Messaging.Reading.Start;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 

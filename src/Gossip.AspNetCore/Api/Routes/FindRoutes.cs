@@ -1,7 +1,8 @@
 using Gossip.Actors;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Api.Contracts.Serialization;
+using Gossip.Actors.Features.Delayed;
+using Gossip.Actors.Features.Finding;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 

@@ -1,4 +1,6 @@
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 
@@ -114,9 +116,9 @@ internal sealed class GroupWorkRoutes(
     {
         var start =
             asked.Start is null ? StartAt.Beginning : GroupStartBody.Read(asked.Start, time);
-        if (TopicPattern.IsPattern(name.Topic) && !TopicPattern.CanStartAt(start))
+        if (TopicPattern.IsPattern(name.Topic) && !PatternStart.IsPossible(start))
         {
-            throw ApiException.Invalid("position-invalid", TopicPattern.StartRefusal);
+            throw ApiException.Invalid("position-invalid", PatternStart.Refusal);
         }
 
         if (start is StartAt.AtOffset && node.Groups.Find(name.Topic, name.Group) is null)

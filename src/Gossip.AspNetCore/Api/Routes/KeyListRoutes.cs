@@ -1,6 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Entities.Running;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 

@@ -1,6 +1,7 @@
 using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 

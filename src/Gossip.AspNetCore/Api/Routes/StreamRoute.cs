@@ -1,8 +1,11 @@
 using System.Text;
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Messaging.Reading;
+using Gossip.Actors.Messaging.Reading.Readers;
+using Gossip.Actors.Messaging.Reading.Selection;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

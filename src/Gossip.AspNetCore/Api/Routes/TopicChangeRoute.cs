@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
+using Gossip.Actors.Messaging.Reading;
+using Gossip.Actors.Node.Frame.Facts;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Features.Trust.Rules;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Trust;
 using Gossip.AspNetCore.Contracts;

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.AspNetCore.SignalR.Messages;
 
 namespace Gossip.AspNetCore.SignalR.Instances;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 using Gossip.AspNetCore.SignalR.Messages;
 
 namespace Gossip.AspNetCore.SignalR.Instances;

@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages;
 
 namespace Gossip.AspNetCore.SignalR.Instances;
 

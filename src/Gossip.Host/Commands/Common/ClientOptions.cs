@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Api.Options;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Storage;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;

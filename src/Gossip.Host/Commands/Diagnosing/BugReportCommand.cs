@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Platform.Telemetry;
+using Gossip.Actors.Storage.Keys;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;

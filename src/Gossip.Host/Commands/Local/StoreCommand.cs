@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.Actors;
+using Gossip.Actors.Api.Maintenance;
 using Gossip.Actors.Storage;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;

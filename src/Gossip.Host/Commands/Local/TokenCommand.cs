@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;

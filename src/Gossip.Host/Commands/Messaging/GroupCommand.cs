@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Api.Contracts.Serialization;
+using Gossip.Actors.Platform.Telemetry;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

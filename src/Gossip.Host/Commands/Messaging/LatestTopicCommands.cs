@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gossip.Actors;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
 using System.Text;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Storage;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Platform.Telemetry;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

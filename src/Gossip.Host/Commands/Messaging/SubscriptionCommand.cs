@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Node.Deletion;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

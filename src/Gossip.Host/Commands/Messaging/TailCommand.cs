@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Gossip.Actors;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Output;
@@ -102,7 +104,7 @@ internal static class TailCommand
             {
                 if (start.IsCursor || start.IsOfOneNode)
                 {
-                    throw CommandException.Usage(TopicPattern.StartRefusal);
+                    throw CommandException.Usage(PatternStart.Refusal);
                 }
 
                 await new PatternTail(connect, carried, OpenMatch, terminal, max, time)

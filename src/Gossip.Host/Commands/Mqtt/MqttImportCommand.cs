@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Host.Contracts;
 using Gossip.Host.Import;
 using Gossip.Host.Output;

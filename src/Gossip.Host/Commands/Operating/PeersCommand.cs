@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Platform.Telemetry;
+using Gossip.Actors.Protocol.Peers;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Output;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Node.Frame.Problems;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text;
-using Gossip.Actors;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Gossip.Actors;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Features.Fleets;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Commands;

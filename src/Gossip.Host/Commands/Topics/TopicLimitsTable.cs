@@ -1,6 +1,6 @@
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Api.Options.Keys;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Commands;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Features.Trust.Rules;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Trust;
 using Gossip.AspNetCore.Contracts;

@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 
 namespace Gossip.Host.Server;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Server;

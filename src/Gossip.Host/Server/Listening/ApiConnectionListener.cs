@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Network.Transport;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Microsoft.AspNetCore.Connections;

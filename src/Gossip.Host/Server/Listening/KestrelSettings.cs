@@ -1,5 +1,5 @@
 using System.Net;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Network.Transport;
 using Gossip.Host.Configuration;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;

@@ -1,10 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
+using Gossip.Actors.Network.Transport;
 using Gossip.Actors.Platform;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Host.Output;
 using Gossip.Mqtt.Access;
 

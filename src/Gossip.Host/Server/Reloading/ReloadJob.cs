@@ -1,5 +1,7 @@
 using Gossip.Actors;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Contracts;
+using Gossip.Actors.Api.Packages;
+using Gossip.Actors.Api.Packages.Files;
 
 namespace Gossip.Host.Server;
 

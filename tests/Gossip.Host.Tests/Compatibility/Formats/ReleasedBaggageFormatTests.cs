@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform.Telemetry;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Messaging.Reading.Cursors;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Logs.Frontiers;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

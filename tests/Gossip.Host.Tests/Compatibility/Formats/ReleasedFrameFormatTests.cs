@@ -1,6 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Sessions;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

@@ -1,4 +1,4 @@
-using Gossip.Actors.Transport;
+using Gossip.Actors.Features.SharedDatabase.Tunnels;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

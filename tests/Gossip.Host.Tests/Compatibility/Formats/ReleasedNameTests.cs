@@ -3,18 +3,27 @@ using System.Reflection;
 using System.Text;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
-using Gossip.Actors.Delayed;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Delayed.Recurring;
+using Gossip.Actors.Features.Entities.Running;
+using Gossip.Actors.Features.Requests;
+using Gossip.Actors.Features.SharedDatabase.Postgres;
+using Gossip.Actors.Features.SharedDatabase.Registry;
+using Gossip.Actors.Features.SharedDatabase.Rules;
+using Gossip.Actors.Features.SharedDatabase.Tunnels;
+using Gossip.Actors.Features.Withdrawals;
+using Gossip.Actors.Node.Frame.Facts;
+using Gossip.Actors.Node.Peers;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Requests;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Safety;
 using Gossip.Actors.Storage;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Storage.Postgres;
+using Gossip.Actors.Storage.Shared;
 using Gossip.Mqtt.Administration;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Upkeep;
 using Gossip.Tests.Releases;
-using Proto = Gossip.Actors.Wire.Proto;
+using Proto = Gossip.Actors.Protocol.Wire.Proto;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;
 
@@ -95,7 +104,7 @@ public sealed partial class ReleasedNameTests
             $"lock class of seats: {SeatSchema.LockClass}",
             $"error of a lost seat: {SeatSchema.SeatLost}",
             $"error of a changed session: {SeatSchema.SessionChanged}",
-            $"connection of an instance: {SharedDatabase.SessionNameOf(-2)}",
+            $"connection of an instance: {SeatedDatabase.SessionNameOf(-2)}",
             $"channel of a link: {PostgresPacketChannel.NameOf(-2, [1, 2, 3])}",
             $"address of a link: {TunnelAddress.Of(-2)}",
             $"escaped text: {Uri.EscapeDataString(PostgresText.Escape("a\0b\uffffc"))}",

@@ -1,5 +1,7 @@
+using Gossip.Actors.Node.Frame.Reports;
+using Gossip.Actors.Node.Peers;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Clocks;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed.Recurring;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Releases;

@@ -1,6 +1,7 @@
 using Gossip.Actors;
+using Gossip.Actors.Features.Requests;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Requests;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

@@ -1,5 +1,6 @@
-using Gossip.Actors.Delayed;
+using Gossip.Actors.Features.Delayed;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Host.Tests.Compatibility.Formats;

@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
-using Gossip.Actors.Wire;
+using Gossip.Actors.Protocol.Logs.Entries;
+using Gossip.Actors.Protocol.Sessions;
+using Gossip.Actors.Protocol.Wire;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
@@ -46,7 +49,7 @@ internal static class Bench
     public static string Timer<T>(this IEnumerable<Effect> effects)
         where T : Signal =>
         effects.OfType<Effect.After>().LastOrDefault(after => after.Signal is T) is { } last
-            ? Gossip.Actors.Configuration.Units.Show(last.Delay)
+            ? Units.Show(last.Delay)
             : "none";
 
     /// <summary>The messages that go out on links, decoded.</summary>

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Peers;
 using Gossip.Host.Configuration;
 using Gossip.Host.Node;
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Features.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;

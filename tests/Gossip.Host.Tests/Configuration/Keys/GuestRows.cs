@@ -1,5 +1,9 @@
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
+using Gossip.Actors.Protocol.Access;
+using Gossip.Actors.Protocol.Deletion;
+using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;

@@ -1,8 +1,10 @@
 using System.Net;
+using Gossip.Actors.Network.Remoting;
+using Gossip.Actors.Network.Transport;
+using Gossip.Actors.Node.Frame.Reports;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Transport;
+using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Protocol.Tracing;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;

@@ -1,8 +1,15 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
+using Gossip.Actors.Features.Groups;
+using Gossip.Actors.Network.Remoting;
+using Gossip.Actors.Node.Frame.Effects;
+using Gossip.Actors.Node.Lifecycle;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Protocol.Replication;
+using Gossip.Actors.Protocol.Replication.Mesh;
+using Gossip.Actors.Protocol.Sessions;
 using Gossip.Host.Configuration;
 using Gossip.Tests.Protocol;
 using ActorRefs = Akka.Actor.ActorRefs;
@@ -128,7 +135,7 @@ internal static class MachineRows
 
     private static PeerBook Book(Settings s) => new(Bench.Self, s.Options, new Bench.Middle(), []);
 
-    private static AntiEntropy Rounds(Settings s) => new(s.Options, new Bench.Middle());
+    private static AntiEntropyMachine Rounds(Settings s) => new(s.Options, new Bench.Middle());
 
     /// <summary>In how many orders a node compares with seven peers, again and again.</summary>
     private static int OrdersOfPartners(Settings s) =>

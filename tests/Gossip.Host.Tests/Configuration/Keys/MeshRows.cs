@@ -1,7 +1,9 @@
 using Gossip.Actors;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Replication;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
-using Gossip.Actors.Keys;
+using Gossip.Actors.Network.Remoting;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Remoting;
+using Gossip.Actors.Protocol.Peers;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Storage.Keys;
 using Gossip.Actors.Transport;
 using Gossip.Host.Configuration;
 using Gossip.Host.Node;

@@ -1,6 +1,7 @@
 using System.Globalization;
-using Gossip.Actors.Configuration;
+using Gossip.Actors.Api.Options.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.Peers.Scoring;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;

@@ -1,6 +1,9 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Protocol.AntiEntropy;
+using Gossip.Actors.Protocol.Deletion;
+using Gossip.Actors.Protocol.Memory;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
 

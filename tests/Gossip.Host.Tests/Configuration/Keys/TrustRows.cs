@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.Actors.Features.Trust;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
+using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Trust;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Reflection;
-using Gossip.Actors.Packages;
+using Gossip.Actors.Api.Packages.Files;
 using Gossip.Host.Import;
 using Gossip.Mqtt;
 using Gossip.Mqtt.Hosting;

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Cronos;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>The instants that a cron expression names in a time zone, in Unix milliseconds.
 /// </summary>

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>
 /// A cron expression that looks like one of Amazon EventBridge or Quartz. Both require a question

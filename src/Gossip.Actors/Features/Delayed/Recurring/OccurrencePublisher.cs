@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>Publishes the occurrences of a recurring message.</summary>
 internal sealed partial class OccurrencePublisher(ScheduleParts parts, Recurrence declared)

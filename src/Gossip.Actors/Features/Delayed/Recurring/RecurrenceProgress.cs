@@ -1,7 +1,6 @@
-using Gossip.Actors.Protocol;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>
 /// Keeps the record of a message that this node declares. Other nodes delete or mark a record that

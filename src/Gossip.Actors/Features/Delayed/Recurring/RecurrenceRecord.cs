@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Gossip.Actors.Protocol;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>
 /// How far the instances have come with one expression of a recurring message. It is stored as a

@@ -1,8 +1,6 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>Decides when this node publishes a recurring message that it has declared.</summary>
 internal sealed class RecurrenceRunner

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>A recurring message, as operators see it.</summary>
 /// <param name="Topic">The topic that gets its messages.</param>

@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>
 /// Runs the recurring messages that this node declares, and deletes the records of those that no

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Delayed;
+namespace Gossip.Actors.Features.Delayed.Recurring;
 
 /// <summary>
 /// Finds out when the clocks of a time zone reach a local time, in Unix seconds. It asks .NET only

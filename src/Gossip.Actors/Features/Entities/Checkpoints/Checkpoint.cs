@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Gossip.Actors.Entities.History;
+using Gossip.Actors.Features.Entities.History;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>
 /// The states of all entities of a class after the events of a frontier. The checkpointer writes
@@ -20,10 +20,10 @@ internal sealed record Checkpoint(
     long Id, long Previous, Frontier Frontier, int StateVersion, long Parts, long Bytes)
 {
     /// <summary>Header of the manifest: the class's name, a slash, and the id.</summary>
-    public const string Header = Protocol.Payload.CheckpointHeader;
+    public const string Header = Payload.CheckpointHeader;
 
     /// <summary>Header that a part has beside that one: the entity's id.</summary>
-    public const string PartHeader = Protocol.Payload.CheckpointPartHeader;
+    public const string PartHeader = Payload.CheckpointPartHeader;
 
     public static readonly Checkpoint None = new(0, 0, Frontier.Empty, 0, 0, 0);
 

@@ -1,7 +1,6 @@
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Entities.History;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>
 /// The rules by which a node chooses the checkpoint of a class, and the events that it may delete.

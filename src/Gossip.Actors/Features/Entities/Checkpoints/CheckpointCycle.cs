@@ -1,7 +1,7 @@
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Entities.Runtime;
+using Gossip.Actors.Features.Entities.History;
+using Gossip.Actors.Features.Entities.Running;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>Decides when a settling period ends, and when a checkpoint is written.</summary>
 internal static class CheckpointCycle

@@ -1,9 +1,8 @@
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Entities.Runtime;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Features.Entities.History;
+using Gossip.Actors.Features.Entities.Running;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>
 /// The tables of an <see cref="EntityIndex"/> with the checkpoint that counts, those that are

@@ -1,8 +1,7 @@
 using System.Globalization;
-using Gossip.Actors.Entities.Runtime;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Entities.Running;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>A payload that is the manifest or a part of a checkpoint.</summary>
 /// <param name="Type">Name of the class.</param>

@@ -1,8 +1,6 @@
 using System.Text;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>
 /// Finds the complete checkpoints in one stored log, also past the slot where it was cut. It needs

@@ -1,7 +1,7 @@
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Features.Entities.History;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>
 /// Judges checkpoints by the policy of their topic and by its closed logs. A checkpoint is

@@ -1,7 +1,7 @@
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Features.Entities.History;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>What a node knows of a topic at one moment, as far as checkpoints need it.</summary>
 internal sealed class CheckpointView(

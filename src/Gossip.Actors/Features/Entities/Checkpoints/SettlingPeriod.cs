@@ -1,6 +1,6 @@
-using Gossip.Actors.Entities.History;
+using Gossip.Actors.Features.Entities.History;
 
-namespace Gossip.Actors.Entities.Checkpoints;
+namespace Gossip.Actors.Features.Entities.Checkpoints;
 
 /// <summary>
 /// One period of <c>retention.entity-settle</c>. Events go into a checkpoint when they were here

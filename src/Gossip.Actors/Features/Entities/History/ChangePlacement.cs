@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>
 /// Computes the place of each change of an entity in the one order: after all that its writer had
@@ -52,7 +52,7 @@ internal sealed class ChangePlacement(
                 }
             }
 
-            Protocol.Invariant.Holds(left < before, "changes of an entity name each other");
+            Invariant.Holds(left < before, "changes of an entity name each other");
         }
 
         // An erased entry has no changes to wait for, but those before it in its log were applied.

@@ -1,8 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>
 /// Hashes the events of a command, to recognize it if two nodes have stored it. All nodes must

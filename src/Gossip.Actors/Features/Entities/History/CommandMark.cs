@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>
 /// What is stored with a command id about the command. Events of release 50a6274 have the default

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Entities;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>What one command stored: the events in one payload of an entry.</summary>
 internal sealed record EntityChange

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Entities;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>
 /// State of an entity at one place of its order, with what the next change needs to know of those

@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>
 /// The changes of one entity in their order, and its state. A change that arrives late is put in

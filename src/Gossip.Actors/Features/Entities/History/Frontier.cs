@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Entities;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>A beginning of each log, without the slots that delivery skipped.</summary>
 /// <param name="Logs">By the digest of the log, as in <see cref="EventId"/>.</param>

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>State of an entity, and what later changes need to know of those before it.</summary>
 internal sealed record HistorySnapshot<TState>(

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Actors.Entities;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>The part of an entity's class that its history needs.</summary>
 internal interface IEntityRules<TEvent, TState>

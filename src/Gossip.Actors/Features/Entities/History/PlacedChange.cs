@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Serialization;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Entities.History;
+namespace Gossip.Actors.Features.Entities.History;
 
 /// <summary>
 /// Place of a change in the one order of an entity: by stamp, then author, log and slot.

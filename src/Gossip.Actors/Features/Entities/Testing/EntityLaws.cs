@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Entities.Runtime;
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Features.Entities.Running;
+using Gossip.Actors.Features.Entities.Testing;
 
 namespace Gossip.Actors.Entities.Testing;
 

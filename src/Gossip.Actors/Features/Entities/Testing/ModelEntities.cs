@@ -1,11 +1,10 @@
 using System.Text;
-using Gossip.Actors.Entities.Checkpoints;
-using Gossip.Actors.Entities.History;
-using Gossip.Actors.Entities.Runtime;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Features.Entities.Checkpoints;
+using Gossip.Actors.Features.Entities.History;
+using Gossip.Actors.Features.Entities.Running;
 
-namespace Gossip.Actors.Entities.Testing;
+namespace Gossip.Actors.Features.Entities.Testing;
 
 /// <summary>Entities of one class in memory, all of them live, for laws and simulations.</summary>
 internal sealed class ModelEntities<TCommand, TEvent, TState> : IDisposable

@@ -1,6 +1,6 @@
-using Gossip.Actors.Protocol;
+using Gossip.Actors.Entities;
 
-namespace Gossip.Actors.Entities.Testing;
+namespace Gossip.Actors.Features.Entities.Testing;
 
 /// <summary>A node without keys, disk or network: its entries are handed to others.</summary>
 internal sealed class ModelNode<TCommand, TEvent, TState> : IDisposable

@@ -1,7 +1,4 @@
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Failures;
 
 /// <summary>Copies the messages that a topic actor has given up to its dead-letter topic.</summary>
 internal sealed class DeadLetters(

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Failures;
 
 /// <summary>
 /// Counts the consecutive failures of a topic actor at one place, and decides what follows each.

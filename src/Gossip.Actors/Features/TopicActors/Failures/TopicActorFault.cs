@@ -1,7 +1,6 @@
 using Akka.Actor;
-using Gossip.Actors.Storage;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Failures;
 
 /// <summary>
 /// A failure that would repeat after a restart of the topic actor, with the position of the entry;

@@ -1,6 +1,4 @@
-using Gossip.Actors.Protocol;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Failures;
 
 /// <summary>The nodes that can read a topic.</summary>
 /// <param name="Scope">The nodes with which this node shares the topic.</param>

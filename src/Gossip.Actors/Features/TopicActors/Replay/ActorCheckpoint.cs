@@ -1,9 +1,8 @@
 using Google.Protobuf;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Wire.Proto;
+using Gossip.Actors.Features.TopicActors.State;
+using Gossip.Actors.Protocol.Wire.Proto;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// A state of a topic actor that is kept in memory, so that a restart after a failure replays few

@@ -1,13 +1,11 @@
 using Akka.Persistence;
 using Google.Protobuf;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.TopicActors.Failures;
 using Microsoft.Extensions.Logging;
-using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+using ActorEvent = Gossip.Actors.Protocol.Wire.Proto.ActorEvent;
+using ActorSnapshot = Gossip.Actors.Protocol.Wire.Proto.ActorSnapshot;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Decides from which state one instance of a topic actor begins: a rewind point, a checkpoint, the

@@ -1,6 +1,4 @@
-using Gossip.Actors.Storage;
-
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Knows up to which position the instances of an application have handled a topic actor's messages

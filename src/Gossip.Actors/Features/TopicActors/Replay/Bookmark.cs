@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
+using Gossip.Actors.Features.TopicActors.Failures;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Records how far a topic actor has ever come, and which entry it is handling. The first tells a

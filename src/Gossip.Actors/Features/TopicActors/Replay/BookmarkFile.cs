@@ -1,10 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Gossip.Actors.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Keeps the <see cref="Bookmark"/> of each topic actor in a slot of one file. The file is never

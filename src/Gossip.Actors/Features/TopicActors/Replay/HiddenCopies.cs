@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Wire.Proto;
+using Gossip.Actors.Protocol.Wire.Proto;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// The messages that a topic actor does not get, because they are copies of earlier ones. The node

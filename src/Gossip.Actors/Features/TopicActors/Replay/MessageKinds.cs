@@ -1,8 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gossip.Actors.Protocol;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Names the types of messages as one version of an actor may know them and another may not: the

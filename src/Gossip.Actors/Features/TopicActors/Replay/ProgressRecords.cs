@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>Stores the <see cref="ApplicationProgress"/> of a seat's topic actors. Thread-safe.
 /// </summary>

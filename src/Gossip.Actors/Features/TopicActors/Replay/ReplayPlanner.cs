@@ -1,7 +1,8 @@
-using Gossip.Actors.Storage;
-using Gossip.Actors.Wire.Proto;
+using Gossip.Actors.Features.TopicActors.Failures;
+using Gossip.Actors.Features.TopicActors.State;
+using Gossip.Actors.Protocol.Wire.Proto;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Keeps, for one instance of a topic actor, the states from which it can be replayed: a recent

@@ -1,9 +1,7 @@
 using Akka.Event;
-using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+using ActorSnapshot = Gossip.Actors.Protocol.Wire.Proto.ActorSnapshot;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>Checks whether the entries behind a topic actor's snapshot are still valid.</summary>
 internal sealed class SnapshotCheck(

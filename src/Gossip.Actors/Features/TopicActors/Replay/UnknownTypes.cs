@@ -1,7 +1,6 @@
-using Gossip.Actors.Storage;
-using Gossip.Actors.Wire.Proto;
+using Gossip.Actors.Protocol.Wire.Proto;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.Replay;
 
 /// <summary>
 /// Remembers which types of messages a topic actor has skipped because it did not know them, with

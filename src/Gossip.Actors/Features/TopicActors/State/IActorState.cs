@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using StateEncoding = Gossip.Actors.Wire.Proto.ActorStateEncoding;
+using StateEncoding = Gossip.Actors.Protocol.Wire.Proto.ActorStateEncoding;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.State;
 
 /// <summary>Saves and restores the state of a topic actor, on the actor's own turn.</summary>
 internal interface IActorState

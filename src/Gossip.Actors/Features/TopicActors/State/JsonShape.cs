@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.State;
 
 /// <summary>
 /// The fingerprint of a state that is stored as JSON: the path and kind of every member, such as

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.State;
 
 /// <summary>
 /// Compares a state with the copy that a serializer gave back: every field at every depth, the

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using StateEncoding = Gossip.Actors.Wire.Proto.ActorStateEncoding;
+using StateEncoding = Gossip.Actors.Protocol.Wire.Proto.ActorStateEncoding;
 
-namespace Gossip.Actors.Runtime;
+namespace Gossip.Actors.Features.TopicActors.State;
 
 /// <summary>
 /// The state that a topic actor has registered. It is saved as JSON, by member name, whenever JSON

@@ -1,9 +1,8 @@
 using System.Data;
 using System.Transactions;
-using Gossip.Actors.Threading;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>
 /// Opens connections with the password and the certificates of the application's data source. It

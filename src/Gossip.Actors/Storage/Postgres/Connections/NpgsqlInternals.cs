@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using System.Reflection;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>
 /// Reaches the four parts of Npgsql that have no public equivalent. They exist in versions 8.0.3

@@ -1,10 +1,8 @@
 using System.Data;
 using System.Net.Sockets;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Threading;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>
 /// One of a node's <see cref="PostgresConnections"/>. One thread at a time makes calls on it, and

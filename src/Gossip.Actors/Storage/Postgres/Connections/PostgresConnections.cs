@@ -1,10 +1,9 @@
 using System.Globalization;
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>
 /// All connections of a node to its database. It keeps them on one server that accepts writes, and

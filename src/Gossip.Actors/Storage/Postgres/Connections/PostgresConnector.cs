@@ -1,7 +1,6 @@
-using Gossip.Actors.Diagnostics;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>Opens the driver's connections from a connection string. Thread-safe.</summary>
 internal class PostgresConnector(string connectionString)

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>What a node does about an error of its database. The call fails in each case.</summary>
 internal enum PostgresReaction

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>Detects a pooler in transaction mode, without leaving anything in its sessions.
 /// </summary>

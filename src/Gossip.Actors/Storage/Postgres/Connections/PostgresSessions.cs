@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>The statements that find and end sessions on the server.</summary>
 internal static class PostgresSessions

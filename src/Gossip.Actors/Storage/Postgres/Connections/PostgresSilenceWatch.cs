@@ -1,8 +1,6 @@
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Threading;
 using Npgsql;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>
 /// Ends calls that will never be answered, whatever the command timeout is. When a call takes long,

@@ -1,7 +1,6 @@
-using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>Lets a starting node wait for a database that cannot serve it yet.</summary>
 internal static class PostgresStart

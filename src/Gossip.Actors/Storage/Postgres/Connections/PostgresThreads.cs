@@ -1,4 +1,4 @@
-namespace Gossip.Actors.Storage;
+namespace Gossip.Actors.Storage.Postgres.Connections;
 
 /// <summary>
 /// Runs calls that block until the server answers. In the thread pool, a few that a silent server

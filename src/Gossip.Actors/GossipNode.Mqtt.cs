@@ -1,8 +1,0 @@
-using Gossip.Actors.Packages;
-
-namespace Gossip.Actors;
-
-public sealed partial class GossipNode
-{
-    internal MqttHooks Mqtt => _features.Mqtt;
-}
