@@ -28,8 +28,7 @@ internal sealed class ConsumerGroupsActor(
         .. directory.All.Where(group => group.View.State.IsStored)
             .Select(group => new GroupSignal.Restored(group.Id, group.View.State)),
         .. directory.Workers.Where(worker => !worker.IsLeaving)
-            .Select(worker => new GroupCall.Join(worker.Id, default, worker.Settings))
-            .SelectMany(join => new Signal?[] { SeatsFor(join), join }).OfType<Signal>(),
+            .Select(worker => new GroupCall.Join(worker.Id, default, worker.Settings)),
     ];
 
     protected override async Task<IStateMachine> CreateAsync()
@@ -48,14 +47,25 @@ internal sealed class ConsumerGroupsActor(
         };
     }
 
-    protected override void OnReceive(object message)
+    /// <summary>
+    /// Tells the seats before a step whose outcome depends on them. If they came through the
+    /// mailbox, a status could overtake them, and undo a restore of the database.
+    /// </summary>
+    protected override Signal AddFacts(Signal signal, ClockReading now)
     {
-        if (StateMachine is not null && SeatsFor(message) is { } seats)
+        TopicId? topic = signal switch
         {
-            Take(seats);
+            GroupCall.Join join => join.Topic,
+            GroupSignal.SeatsRead read => read.Group.Topic,
+            Signal.Received { Message: GossipMessage.GroupReport report } => report.Topic,
+            _ => null,
+        };
+        if (topic is { } id && shared?.Covers(id) == true)
+        {
+            Inform(new GroupSignal.SeatsListed(id, shared.Seats), now);
         }
 
-        base.OnReceive(message);
+        return signal;
     }
 
     protected override void Perform(Effect effect)
@@ -132,21 +142,6 @@ internal sealed class ConsumerGroupsActor(
                 base.Perform(effect);
                 break;
         }
-    }
-
-    /// <summary>
-    /// Returns the signal that must precede a message whose outcome depends on the seats. If it
-    /// came through the mailbox, a status could overtake it, and undo a restore of the database.
-    /// </summary>
-    private GroupSignal.SeatsListed? SeatsFor(object message)
-    {
-        TopicId? topic = message switch
-        {
-            GroupCall.Join join => join.Topic,
-            Signal.Received { Message: GossipMessage.GroupReport report } => report.Topic,
-            _ => null,
-        };
-        return topic is { } id && shared?.Covers(id) == true ? new(id, shared.Seats) : null;
     }
 
     /// <summary>Runs off the actor's turn, because decoding a page takes a while.</summary>

@@ -69,7 +69,7 @@ internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster, SharedHold
                 RefusesPublishes = !_node.Options.IsSite,
             };
             var peers = _facts.Connected.Select(peer => peer.Did).Where(did => !IsSeat(did));
-            yield return new(hold, [.. peers], log => IsOwn(survey, log.Author))
+            yield return new(hold, [.. peers], FindOwnLogs(survey))
             {
                 FindAway = () => FindAway(survey),
             };
@@ -78,8 +78,12 @@ internal sealed class PeerHolders(NodeFrame frame, SiteRoster roster, SharedHold
 
     private bool IsSeat(Did key) => shared?.IsSeat(key) == true;
 
-    private bool IsOwn(HolderSurvey survey, Did author) =>
-        author == _node.Self.Did || survey.Report.FormerKeys.Contains(author) || IsSeat(author);
+    private Predicate<LogId> FindOwnLogs(HolderSurvey survey)
+    {
+        var (self, former) = (_node.Self.Did, survey.Report.FormerKeys);
+        var isSeat = shared?.FreezeSeats() ?? (_ => false);
+        return log => log.Author == self || former.Contains(log.Author) || isSeat(log.Author);
+    }
 
     private bool MayHavePeers(TopicId topic) => shared is not null
         ? shared.Find(topic)?.Seats.Any(HasOutsidePeers) == true

@@ -27,6 +27,13 @@ internal sealed class SharedHolds(
 
     public bool IsSeat(Did key) => seats.Includes(key) || FormerKeys.Contains(key);
 
+    /// <summary>Returns <see cref="IsSeat"/> as it is now, for a state machine.</summary>
+    public Predicate<Did> FreezeSeats()
+    {
+        var (latest, view, former) = (seats.Lease.List, seats.View, FormerKeys);
+        return key => OtherSeats.Includes(key, latest, view) || former.Contains(key);
+    }
+
     public bool IsBounded(TopicId topic) => Find(topic)?.Limits.IsBounded == true;
 
     public SharedMeasurement Describe(Signal.StorageMeasured measured)
