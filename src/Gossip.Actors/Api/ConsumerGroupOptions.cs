@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 
 namespace Gossip.Actors;

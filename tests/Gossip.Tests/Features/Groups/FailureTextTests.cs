@@ -1,9 +1,9 @@
 using Gossip.Actors.Features.Groups;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Protocol.Logs.Frontiers;
-using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Groups;
 

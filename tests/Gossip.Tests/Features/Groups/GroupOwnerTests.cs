@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Actors.Features.Groups.Rules;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Storage;

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Protocol.Logs.Frontiers;
-using Gossip.Actors.Protocol.Wire;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Groups;

@@ -1,6 +1,6 @@
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol.Logs.Frontiers;
-using Gossip.Actors.Protocol.Wire;
 
 namespace Gossip.Tests.Groups;
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Gossip.Actors;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Protocol.Logs.Entries;

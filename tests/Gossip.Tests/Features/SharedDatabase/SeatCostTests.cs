@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Gossip.Actors;
-using Gossip.Actors.Features.Groups.Rules;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Protocol.Logs.Frontiers;
 using Gossip.Tests.Groups;

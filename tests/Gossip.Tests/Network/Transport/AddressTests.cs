@@ -1,5 +1,5 @@
 using Gossip.Actors.Network.Transport;
-using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;

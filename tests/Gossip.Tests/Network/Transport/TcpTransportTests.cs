@@ -7,7 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Network.Transport;
-using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;

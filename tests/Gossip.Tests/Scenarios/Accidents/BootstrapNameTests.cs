@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Node.Peers;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Platform.Files;
-using Gossip.Actors.Protocol.Peers;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Time.Testing;
 

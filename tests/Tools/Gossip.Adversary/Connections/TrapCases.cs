@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Google.Protobuf;
 using Gossip.Actors.Network.Transport;
-using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Platform;
 using Gossip.Adversary.Tls;
 using Gossip.Tests.Hostile;
 using Proto = Gossip.Actors.Protocol.Wire.Proto;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Gossip.Actors.Network.Transport;
-using Gossip.Actors.Protocol.Peers;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Adversary.Tls;
 

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Protocol.Logs.Frontiers;

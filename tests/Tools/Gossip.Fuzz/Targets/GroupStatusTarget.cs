@@ -1,3 +1,4 @@
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Protocol.Logs.Entries;
 using Gossip.Actors.Protocol.Logs.Frontiers;

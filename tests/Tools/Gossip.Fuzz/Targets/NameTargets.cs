@@ -1,7 +1,7 @@
 using System.Text;
 using Gossip.Actors.Network.Transport;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Protocol.Peers;
 using Gossip.Actors.Transport;
 using Gossip.Fuzz.Inputs;
 using Gossip.Fuzz.Loops;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Features.Groups.Formats;
 
 namespace Gossip.Actors.Features.Groups.Rules;
 

@@ -1,3 +1,5 @@
+using Gossip.Actors.Features.Groups.Formats;
+
 namespace Gossip.Actors.Features.Groups.Rules;
 
 /// <summary>

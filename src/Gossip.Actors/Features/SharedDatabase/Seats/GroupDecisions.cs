@@ -1,4 +1,5 @@
 using Gossip.Actors.Features.Groups;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Features.SharedDatabase.Postgres;
 using Gossip.Actors.Features.SharedDatabase.Rules;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Gossip.Actors.Features.Groups.Formats;
 using Gossip.Actors.Features.Groups.Rules;
 using Gossip.Actors.Features.SharedDatabase.Rules;
 

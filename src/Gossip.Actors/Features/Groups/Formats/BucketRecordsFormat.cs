@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Features.Groups.Rules;
+namespace Gossip.Actors.Features.Groups.Formats;
 
 /// <summary>
 /// Encodes <see cref="BucketRecords"/> in two fields. The first has what release 0.6.0 reads, in 6

@@ -2,9 +2,10 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
+using Gossip.Actors.Features.Groups.Rules;
 using Proto = Gossip.Actors.Protocol.Wire.Proto;
 
-namespace Gossip.Actors.Features.Groups.Rules;
+namespace Gossip.Actors.Features.Groups.Formats;
 
 /// <summary>Encodes and decodes what nodes exchange and store about consumer groups.</summary>
 internal static class GroupStatusFormat

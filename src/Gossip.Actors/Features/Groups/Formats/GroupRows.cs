@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using Gossip.Actors.Features.Groups.Rules;
 
-namespace Gossip.Actors.Features.Groups.Rules;
+namespace Gossip.Actors.Features.Groups.Formats;
 
 /// <summary>
 /// Stores the state of one consumer group in up to two rows: a complete state that is seldom

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace Gossip.Actors.Protocol.Peers;
+namespace Gossip.Actors.Platform;
 
 /// <summary>Address in the form "host:port". IPv6 hosts are in brackets.</summary>
 internal readonly record struct HostAndPort(string Host, int Port)
