@@ -1,4 +1,4 @@
-"""Runs the checks of .ci/checks.tsv. Start it through .ci/run; docs/internals/ci.md has the details."""
+"""Runs the checks of .ci/checks.tsv. Start it through .ci/run: see docs/internals/ci.md."""
 
 import argparse
 import itertools
