@@ -11,8 +11,8 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>
 /// The classes of the OWASP API Security Top 10 (2023), each with what must not work. Class 6
-/// (business flows) has no counterpart: the API sells nothing. What a client must not believe
-/// (class 10) is in ClientTests.
+/// (business flows) has no counterpart: the API sells nothing. Class 10 concerns clients, and not
+/// the server.
 /// </summary>
 [Slow]
 public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>

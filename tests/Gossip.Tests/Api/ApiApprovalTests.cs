@@ -1,3 +1,5 @@
+using Gossip.Actors.Node;
+
 namespace Gossip.Tests.Library;
 
 /// <summary>
@@ -33,7 +35,7 @@ public sealed class ApiApprovalTests
             StringComparison.Ordinal);
         Assert.Contains("protected Void Publish(Gossip.Actors.Protocol.Payload payload)", surface,
             StringComparison.Ordinal);
-        Assert.DoesNotContain("Gossip.Actors.Runtime.Switchboard", surface,
+        Assert.DoesNotContain(nameof(NodeSupervisor), surface,
             StringComparison.Ordinal);
     }
 }

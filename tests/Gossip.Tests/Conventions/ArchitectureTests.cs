@@ -56,16 +56,11 @@ namespace Gossip.Tests
             Assert.Empty(References.To(references, Impure));
         }
 
-        [Theory]
-        [InlineData("Groups", "Rules")]
-        [InlineData("Latest", "Rules")]
-        [InlineData("Delayed", "Rules")]
-        [InlineData("SharedDatabase", "Rules")]
-        [InlineData("Trust", "Rules")]
-        [InlineData("Entities", "History")]
-        public void The_rules_of_a_feature_are_pure(string feature, string rules)
+        [Fact]
+        public void The_rules_of_features_are_pure()
         {
-            var references = ReferencesIn(path => path.SequenceEqual(["Features", feature, rules]));
+            var references = ReferencesIn(
+                folder => folder is ["Features", _, "Rules"] or [_, "Entities", "History"]);
 
             Assert.NotEmpty(References.To(references, "Gossip.Actors.Protocol"));
             Assert.Empty(References.To(references, Impure));

@@ -1,5 +1,4 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Protocol.Deletion;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Releases;
@@ -22,12 +21,13 @@ internal static class ReleaseAges
         {
             var ages = StoreFeatures.Of(store).EntryAges!;
             var measured = await ages.MeasureAsync(new(topic), default);
-            lines.AddRange(measured.Ranges!.Values.Select(range => Describe(range.First)));
+            lines.AddRange(
+                from range in measured.Ranges!.Values
+                let entry = range.First
+                let age = entry.AgeAtArrival
+                select $"entry {entry.Seq} stamped={entry.Stamped} arrived={entry.Arrived} "
+                    + $"expiry-age={age.ForExpiry} order-age={age.ForOrder}");
         });
         return lines;
     }
-
-    private static string Describe(DatedEntry entry) =>
-        $"entry {entry.Seq} stamped={entry.Stamped} arrived={entry.Arrived} "
-        + $"expiry-age={entry.AgeAtArrival.ForExpiry} order-age={entry.AgeAtArrival.ForOrder}";
 }

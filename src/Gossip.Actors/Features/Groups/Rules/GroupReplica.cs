@@ -18,7 +18,7 @@ namespace Gossip.Actors.Features.Groups.Rules;
 /// bucket (<see cref="BucketClaims"/>). A status that releases a bucket includes the finished work,
 /// so the next worker continues from there. A status that is not renewed expires, which frees the
 /// buckets of a dead worker. A partition looks the same, so both sides can then handle a message.
-/// See "Consumer groups" in Protocol/README.md.
+/// See "Consumer groups" in ../README.md.
 /// </para>
 /// </remarks>
 internal sealed class GroupReplica(

@@ -1,5 +1,4 @@
 using Gossip.Actors;
-using Gossip.Actors.Api.Contracts;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -82,7 +81,7 @@ internal sealed class SeatApplication(IServiceProvider services)
             }
 
             var seats = node.Status().Problems
-                .Where(problem => problem.Code == NodeProblemCodes.SeatUnreachable)
+                .Where(problem => problem.Code == "seat-unreachable")
                 .Select(problem => problem.Subject);
             Console.WriteLine($"unreachable {SeatClock.Now.Ticks} {string.Join(',', seats)}");
             await Task.Delay(TimeSpan.FromSeconds(isReady ? 1 : 0.2), TimeProvider.System, stop)
