@@ -33,9 +33,11 @@ internal sealed class SeatCalls(IServiceProvider services)
         {
             case ["publish", var topic, var number]:
                 return (await Publisher.PublishAsync(topic, ToMessage(number))).Id;
+#if !LAST_RELEASE
             case ["erase", var message]:
                 await Node.EraseAsync(message);
                 return "";
+#endif
             case ["publish", var topic, var number, var key]:
                 await Publisher.PublishAsync(
                     topic, ToMessage(number), new PublishOptions { PartitionKey = key });
