@@ -23,6 +23,13 @@ internal sealed class Hygiene(World world)
 
     public void CheckWarning(Instance instance, string name, string text)
     {
+        // A restart of the state machine can hide the damage, and no fault excuses it.
+        if (text.Contains("BUG! ", StringComparison.Ordinal))
+        {
+            world.Ledger.Add(new("node.invariant-broken", $"{instance} logged: {text}"));
+            return;
+        }
+
         // All nodes stop at the end of a story, so a peer can be gone before it has confirmed.
         if (world.Accidents.Kinds == FaultKinds.None && name != "SoleCopiesKept"
             && !instance.Machine.IsNeighbor
