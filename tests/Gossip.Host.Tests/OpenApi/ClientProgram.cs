@@ -29,7 +29,7 @@ public static class ClientProgram
         var payload = page.Entries.Single().Payloads.Single();
         yield return $"read {payload.Data} with the subject {payload.Headers["subject"]}";
 
-        using var stream = await client.StreamMessagesAsync(Topic);
+        using var stream = await client.StreamMessagesAsync(Topic, name: "billing");
         using var reader = new StreamReader(stream.Stream);
         var fields = new Dictionary<string, string>();
         while (!fields.ContainsKey("data"))
@@ -42,7 +42,7 @@ public static class ClientProgram
         yield return $"streamed {message.Data}, {message.Index} of {message.Of}";
 
         var subscription = await client.PutSubscriptionAsync(
-            Topic, "billing", new() { Position = fields["id"] });
+            Topic, "billing", body: new() { Position = fields["id"] });
         yield return $"acknowledged with a lag of {subscription.Lag}";
         yield return $"the node is {(await client.GetReadinessAsync()).Status}";
 
