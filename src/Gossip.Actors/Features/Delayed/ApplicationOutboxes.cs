@@ -7,7 +7,7 @@ internal sealed class ApplicationOutboxes
 {
     private volatile IEnumerable<IOutboxBacklog> _all = [];
 
-    /// <summary>Adds outboxes, which are enumerated anew at each use.</summary>
+    /// <summary>Adds outboxes, which are enumerated again at each use.</summary>
     public void AddRange(IEnumerable<IOutboxBacklog> outboxes) => _all = _all.Concat(outboxes);
 
     /// <inheritdoc cref="IOutboxBacklog.ListTimersAsync"/>
